@@ -18,5 +18,8 @@ DESCRIBED: Final = 5
 """From this one on items have descriptions, pictures and variants, catalogues come in
 as a whole, accounts have addresses, and people besides the operator may be staff."""
 
-NEWEST: Final = DESCRIBED
+BATCHED: Final = 6
+"""From this one on a row of a file's log may hold several entries."""
+
+NEWEST: Final = BATCHED
 """What this release speaks at the newest; each file that it opens has this format."""

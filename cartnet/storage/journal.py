@@ -1,16 +1,21 @@
 """The replicated log and Raft's hard state as tables, pure over a cursor.
 
-Every row has a checksum, and is held against it when it is read. The log's rows are
-contiguous in ``idx`` and their terms never fall. Whoever calls holds a transaction;
-nothing here begins or ends one. Names are those of the Raft dissertation (Ongaro,
-2014).
+A row of the log holds the entries of one term that were appended together: ``idx`` is
+the index of the last, ``command`` has all their commands. Entries are contiguous, and
+their terms never fall. Every row has a checksum, and is held against it when it is
+read.
+
+Whoever calls holds a transaction; nothing here begins or ends one. Names are those of
+the Raft dissertation (Ongaro, 2014).
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from dataclasses import replace as changed
+from itertools import chain, groupby, islice
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final
 from zlib import crc32
 
@@ -23,6 +28,11 @@ if TYPE_CHECKING:
 
 NULL_COMMAND: Final = b"null"
 """The command of a leader's first entry of its term; no machine sees it."""
+
+_SEPARATOR: Final = b"\x1e"
+"""Between the commands of a row: no JSON has it (RFC 7464)."""
+
+_ROWS: Final = "SELECT idx, term, command, checksum FROM log"
 
 _CAUSE: Final = (
     "the disk or the file system has lost what was written, or another program has"
@@ -43,6 +53,10 @@ class Damaged(Exception):
     @classmethod
     def unlike_its_checksum(cls, what: str) -> Damaged:
         return cls(f"{what} does not match its checksum; {_CAUSE}")
+
+    @classmethod
+    def missing(cls, index: int) -> Damaged:
+        return cls(f"log entry {index} is missing; {_CAUSE}")
 
     @classmethod
     def unlike_its_definition(cls, table: str) -> Damaged:
@@ -150,9 +164,10 @@ def compact(cursor: Cursor, through: int) -> None:
     index, _ = base(cursor)
     if through <= index:
         return
-    term = term_at(cursor, through)
-    cursor.execute("DELETE FROM log WHERE idx <= ?", (through,))
-    _set_base(cursor, through, term)
+    row = _row_of(cursor, through)
+    cursor.execute("DELETE FROM log WHERE idx <= ?", (row[-1].index,))
+    _insert(cursor, [entry for entry in row if entry.index > through])
+    _set_base(cursor, through, row[0].term)
 
 
 def replace(cursor: Cursor, last_index: int, last_term: int) -> None:
@@ -172,32 +187,46 @@ def _set_base(cursor: Cursor, index: int, term: int) -> None:
     )
 
 
-def append(cursor: Cursor, entries: Sequence[Entry], commit_index: int) -> None:
+def append(
+    cursor: Cursor,
+    entries: Sequence[Entry],
+    commit_index: int,
+    end: tuple[int, int] | None = None,
+) -> None:
     """Put ``entries`` behind the entry before their first.
 
     What stands at their indexes and behind has been contradicted by a leader and is
     dropped (3.5). ``commit_index`` is the stored one: a committed entry is never
     dropped.
+
+    :param end: what :func:`last` would read, where the caller knows it.
     """
     if not entries:
         return
     first_index = entries[0].index
-    last_index, last_term = last(cursor)
+    last_index, last_term = end or last(cursor)
     assert 1 <= first_index <= last_index + 1, "the log has no holes"
     if first_index <= last_index:
         assert first_index > commit_index, "a committed entry is never dropped"
+        row = _row_of(cursor, first_index)
         cursor.execute("DELETE FROM log WHERE idx >= ?", (first_index,))
+        _insert(cursor, [entry for entry in row if entry.index < first_index])
         _, last_term = last(cursor)
-    rows = []
     for index, entry in enumerate(entries, first_index):
         assert entry.index == index, "entries follow each other"
         assert entry.term >= last_term, "terms never fall along a log"
         last_term = entry.term
-        command = bytes(entry.command)
-        rows.append((index, entry.term, command, checksum(index, entry.term, command)))
-    cursor.executemany(
-        "INSERT INTO log (idx, term, command, checksum) VALUES (?, ?, ?, ?)", rows
-    )
+    _insert(cursor, entries)
+
+
+def _insert(cursor: Cursor, entries: Sequence[Entry]) -> None:
+    for term, (*run,) in groupby(entries, attrgetter("term")):
+        index = run[-1].index
+        commands = _SEPARATOR.join([entry.command for entry in run])
+        cursor.execute(
+            "INSERT INTO log (idx, term, command, checksum) VALUES (?, ?, ?, ?)",
+            (index, term, commands, checksum(index, term, commands)),
+        )
 
 
 def entries(
@@ -214,19 +243,14 @@ def entries(
     assert first_index >= 1, "indexes count from 1"
     if first_index <= base(cursor)[0]:
         return ()
-    cursor.execute(
-        "SELECT idx, term, command, checksum FROM log WHERE idx BETWEEN ? AND ?"
-        " ORDER BY idx",
-        (first_index, last_index),
-    )
+    stored = _from(cursor, first_index)
     found: list[Entry] = []
     bytes_left = bytes_max
     for index in range(first_index, last_index + 1):
-        row = cursor.fetchone()
-        if row is None or row[0] != index:
-            raise Damaged(f"log entry {index} is missing; {_CAUSE}")
-        entry = _entry(row)
-        bytes_left -= len(row[2])
+        entry = next(stored, None)
+        if entry is None or entry.index != index:
+            raise Damaged.missing(index)
+        bytes_left -= len(entry.command)
         if found and bytes_left < 0:
             break
         found.append(entry)
@@ -238,15 +262,12 @@ def tail(cursor: Cursor, entries_max: int, bytes_max: int) -> tuple[Entry, ...]:
 
     :raises Damaged: an entry differs from what was written.
     """
-    cursor.execute(
-        "SELECT idx, term, command, checksum FROM log ORDER BY idx DESC LIMIT ?",
-        (entries_max,),
-    )
+    cursor.execute(f"{_ROWS} ORDER BY idx DESC")
+    rows = map(_checked, iter(cursor.fetchone, None))
     newest: list[Entry] = []
     bytes_left = bytes_max
-    while (row := cursor.fetchone()) is not None:
-        entry = _entry(row)
-        bytes_left -= len(row[2])
+    for entry in islice(chain.from_iterable(map(reversed, rows)), entries_max):
+        bytes_left -= len(entry.command)
         if bytes_left < 0:
             break
         newest.append(entry)
@@ -263,12 +284,10 @@ def term_runs(cursor: Cursor) -> tuple[tuple[int, int], ...]:
     """
     index, term = base(cursor)
     runs: list[tuple[int, int]] = []
-    cursor.execute("SELECT idx, term, command, checksum FROM log ORDER BY idx")
-    while (row := cursor.fetchone()) is not None:
-        entry = _entry(row)
+    for entry in _from(cursor, 0):
         index += 1
         if entry.index != index:
-            raise Damaged(f"log entry {index} is missing; {_CAUSE}")
+            raise Damaged.missing(index)
         if entry.term > term or not runs:
             runs.append((index, entry.term))
         term = entry.term
@@ -280,17 +299,55 @@ def term_at(cursor: Cursor, index: int) -> int:
 
     :raises Damaged: it is missing or differs from what was written.
     """
-    cursor.execute(
-        "SELECT idx, term, command, checksum FROM log WHERE idx = ?", (index,)
-    )
-    row = cursor.fetchone()
-    if row is None:
-        raise Damaged(f"log entry {index} is missing; {_CAUSE}")
-    return _entry(row).term
+    return _row_of(cursor, index)[0].term
 
 
-def _entry(row: Any) -> Entry:
-    index, term, command, expected = row
-    if checksum(index, term, command) != expected:
+def unchecked(cursor: Cursor, first_index: int = 0) -> Iterator[tuple[Entry, bool]]:
+    """Give the entries from an index on, each with whether its row fits its checksum.
+
+    For those who look for damage, and go on behind it.
+    """
+    cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx", (first_index,))
+    for index, term, commands, expected in iter(cursor.fetchone, None):
+        is_sound = checksum(index, term, commands) == expected
+        for entry in _split(index, term, commands):
+            if entry.index >= first_index:
+                yield entry, is_sound
+
+
+def unchecked_term(cursor: Cursor, index: int) -> int | None:
+    """Return what the log says is the term at ``index``; None without that entry."""
+    cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx LIMIT 1", (index,))
+    entries = [each for row in cursor.fetchall() for each in _split(*row[:-1])]
+    return entries[0].term if entries and entries[0].index <= index else None
+
+
+def _from(cursor: Cursor, first_index: int) -> Iterator[Entry]:
+    cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx", (first_index,))
+    for row in map(_checked, iter(cursor.fetchone, None)):
+        yield from row[max(0, first_index - row[0].index) :]
+
+
+def _row_of(cursor: Cursor, index: int) -> list[Entry]:
+    """Read the entry at ``index``, and those that share its row."""
+    cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx LIMIT 1", (index,))
+    for row in map(_checked, cursor.fetchall()):
+        if row[0].index <= index:
+            return row
+    raise Damaged.missing(index)
+
+
+def _checked(row: Any) -> list[Entry]:
+    index, term, commands, expected = row
+    if checksum(index, term, commands) != expected:
         raise Damaged.unlike_its_checksum(f"log entry {index}")
-    return Entry(index, term, msgspec.Raw(command))
+    return _split(index, term, commands)
+
+
+def _split(last_index: int, term: int, commands: object) -> list[Entry]:
+    # Damage may make another type of them.
+    parts = commands.split(_SEPARATOR) if isinstance(commands, bytes) else [b""]
+    return [
+        Entry(index, term, msgspec.Raw(command))
+        for index, command in enumerate(parts, last_index - len(parts) + 1)
+    ]

@@ -63,9 +63,7 @@ class ReplicaFile:
         """Return the term of a log entry; None where the log has it not (any more)."""
         if index == self.base[0]:
             return self.base[1]
-        self.cursor.execute("SELECT term FROM log WHERE idx = ?", (index,))
-        row = self.cursor.fetchone()
-        return None if row is None else row[0]
+        return journal.unchecked_term(self.cursor, index)
 
     @contextmanager
     def transaction(self, *, kept: bool = False) -> Iterator[None]:

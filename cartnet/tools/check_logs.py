@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import combinations
+from heapq import merge
+from itertools import combinations, groupby
 
 from cartnet.consensus.raft import NOBODY
 from cartnet.storage import journal
 from cartnet.tools.check_files import ReplicaFile, counted
 from cartnet.tools.check_report import Chapter, Report
 
-Row = tuple[int, int, bytes, int]
-"""Index, term, command and checksum, as the log has them."""
+Row = tuple[int, int, bytes, bool]
+"""Index, term and command of an entry, and whether it matches its checksum."""
 
 
 def check(files: Sequence[ReplicaFile], report: Report) -> int:
@@ -57,7 +58,7 @@ class Matching:
             self._compare(one, rows[one], other, rows[other])
 
     def _check_row(self, replica: str, row: Row) -> None:
-        index, term, command, checksum = row
+        index, term, _, is_sound = row
         last_index, last_term = self._previous[replica]
         self._previous[replica] = index, term
         wrong = self._chapter.wrong
@@ -71,7 +72,7 @@ class Matching:
             wrong.append(
                 f"{replica}: the term falls from {last_term} to {term} at index {index}"
             )
-        if journal.checksum(index, term, command) != checksum:
+        if not is_sound:
             wrong.append(f"{replica}: log entry {index} does not match its checksum")
 
     def _compare(self, one: str, row: Row, other: str, row2: Row) -> None:
@@ -88,7 +89,7 @@ class Matching:
                 )
             self._diverged.setdefault(pair, index)
             return
-        if row[2:] != row2[2:]:
+        if row[2] != row2[2]:
             wrong.append(
                 f"{one} and {other}: entry {index} of term {row[1]} differs between"
                 " them"
@@ -102,22 +103,18 @@ class Matching:
 
 def _side_by_side(files: Sequence[ReplicaFile]) -> Iterator[dict[str, Row]]:
     """Give the rows of all logs, one index at a time."""
-    next_rows: dict[str, Row] = {}
-    for file in files:
-        file.cursor.execute("SELECT idx, term, command, checksum FROM log ORDER BY idx")
-        if (row := file.cursor.fetchone()) is not None:
-            next_rows[file.replica] = row
-    cursors = {file.replica: file.cursor for file in files}
-    while next_rows:
-        index = min(row[0] for row in next_rows.values())
-        rows = {name: row for name, row in next_rows.items() if row[0] == index}
-        yield rows
-        for name in rows:
-            row = cursors[name].fetchone()
-            if row is None:
-                del next_rows[name]
-            else:
-                next_rows[name] = row
+    rows = merge(*map(_rows, files), key=_index)
+    for _, at_index in groupby(rows, _index):
+        yield dict(at_index)
+
+
+def _rows(file: ReplicaFile) -> Iterator[tuple[str, Row]]:
+    for entry, is_sound in journal.unchecked(file.cursor):
+        yield file.replica, (entry.index, entry.term, bytes(entry.command), is_sound)
+
+
+def _index(named: tuple[str, Row]) -> int:
+    return named[1][0]
 
 
 def _check_durable(files: Sequence[ReplicaFile], chapter: Chapter) -> None:

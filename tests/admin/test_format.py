@@ -16,7 +16,7 @@ class StoppedTests(SynchronousTestCase):
         self.leader = Status(
             *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1),
             stopped="tables differ",
-            speaks=5,
+            speaks=6,
         )
 
     def test_listed(self) -> None:
@@ -82,7 +82,7 @@ class FrontTests(SynchronousTestCase):
 
     def test_shown(self) -> None:
         """There is nothing to tell of a log."""
-        front = Status(*("lb0", "10.0.0.1:8005", "lb", "alive", "leader"), speaks=5)
+        front = Status(*("lb0", "10.0.0.1:8005", "lb", "alive", "leader"), speaks=6)
 
         self.assertEqual(
             listed([front]), ["lb0  10.0.0.1:8005  alive  the database answers"]

@@ -102,7 +102,7 @@ class ColumnTests(DamageCase):
             "hard_state": "1",
             "log_base": "1",
             "digest": "1",
-            "log": "idx = 4",
+            "log": "idx = 3",
             "meta": "key IN ('starts', 'checksum', 'schema', 'format', 'founders')",
         }.items():
             self.assert_found(f"DELETE FROM {table} WHERE {rows}")

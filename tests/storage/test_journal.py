@@ -140,6 +140,21 @@ class JournalTests(SynchronousTestCase):
         journal.append(self.cursor, [entry(4, 2)], 3)
         self.assertEqual(journal.last(self.cursor), (4, 2))
 
+    def test_rows_are_cut(self) -> None:
+        """What came together shares a row, which compaction and conflicts may cut."""
+        journal.append(self.cursor, numbered(1, 9), 0)
+        self.assertEqual(self.cursor.execute("SELECT idx FROM log").fetchall(), [(9,)])
+
+        journal.compact(self.cursor, 3)
+        journal.append(self.cursor, numbered(7, 8, term=2), 6)
+
+        left = numbered(4, 6) + numbered(7, 8, term=2)
+        self.assertEqual(journal.tail(self.cursor, 99, 999), left)
+        self.assertEqual(journal.entries(self.cursor, 5, 7, 999), left[1:4])
+        self.assertEqual(journal.term_runs(self.cursor), ((4, 1), (7, 2)))
+        terms = [journal.unchecked_term(self.cursor, index) for index in range(3, 10)]
+        self.assertEqual(terms, [None, 1, 1, 1, 2, 2, None])
+
     def test_no_holes(self) -> None:
         """Entries that do not join on are never written."""
         journal.append(self.cursor, numbered(1, 2), 0)
@@ -159,7 +174,8 @@ class JournalTests(SynchronousTestCase):
             "UPDATE log SET idx = CASE idx WHEN 2 THEN 4 ELSE idx END",
         ):
             self.cursor.execute("DELETE FROM log")
-            journal.append(self.cursor, numbered(1, 3), 0)
+            for each in numbered(1, 3):
+                journal.append(self.cursor, [each], 0)
             self.cursor.execute(damage)
 
             error = self.assertRaises(Damaged, journal.entries, self.cursor, 1, 3, 1000)

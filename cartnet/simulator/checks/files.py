@@ -230,15 +230,13 @@ class Files:
     ) -> None:
         """Each entry against the one true entry of its index and term, and that one's
         predecessor: by induction equal entries have equal logs before them (3.5)."""
-        rows = file.plain_cursor().execute(
-            "SELECT idx, term, checksum, command FROM log WHERE idx >= ? ORDER BY idx",
-            (settled,),
-        )
         before: tuple[int, int] | None = None
         if settled == base_index and base_index:
             before = base_index, base_term
-        for index, term, checksum, command in rows:
-            if journal.checksum(index, term, command) != checksum:
+        for entry, is_sound in journal.unchecked(file.plain_cursor(), settled):
+            index, term = entry.index, entry.term
+            checksum = journal.checksum(bytes(entry.command))
+            if not is_sound:
                 # Damaged on the disk: its replica has yet to find that.
                 before = None
                 continue
@@ -276,10 +274,10 @@ def _holds(durable: Durable, index: int, term: int) -> bool:
 
 
 def _has(cursor: sqlite3.Cursor, index: int, term: int) -> bool:
-    row = cursor.execute("SELECT term FROM log WHERE idx = ?", (index,)).fetchone()
-    if row is None:
+    found = journal.unchecked_term(cursor, index)
+    if found is None:
         return bool(cursor.execute("SELECT idx FROM log_base").fetchone()[0] >= index)
-    return bool(row[0] == term)
+    return found == term
 
 
 def _is_kept(former: Durable, file: File, file_id: str) -> bool:
