@@ -302,7 +302,10 @@ APPLY_BYTES_MAX: Final = 4 * 1024 * 1024
 APPLY_AT_ONCE_MAX: Final = 256
 """More committed entries are not applied between two events, but in a transaction."""
 
-OBJECTS_KEPT_MAX: Final = 200_000
+STATEMENT_ROWS: Final = (128, 16, 4, 1)
+"""How many rows one statement writes behind: the most of these that are left."""
+
+OBJECTS_KEPT_MAX: Final = 400_000
 """Objects that a replica's writer keeps in memory, such as sessions and carts, with all
 lines of these; beyond that it begins anew."""
 

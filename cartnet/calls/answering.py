@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 import msgspec
-from twisted.internet.defer import CancelledError, Deferred, maybeDeferred
+from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
 from cartnet.calls.tokens import hashed
@@ -34,21 +34,16 @@ T = TypeVar("T")
 Method: TypeAlias = "Callable[[Asked], Awaitable[object]]"
 
 
-class Asked:
+class Asked(msgspec.Struct):
     """One request in hand, its arguments decoded.
 
     :ivar deadline: when it is to be answered, by the injected clock.
     """
 
-    __slots__ = ("args", "caller", "deadline", "request")
-
-    def __init__(
-        self, request: Request, caller: Caller, args: Any, deadline: float
-    ) -> None:
-        self.request = request
-        self.caller = caller
-        self.args = args
-        self.deadline = deadline
+    request: Request
+    caller: Caller
+    args: Any
+    deadline: float
 
 
 class Answering:
@@ -81,11 +76,17 @@ class Answering:
 
     def answer(self, request: Request, caller: Caller) -> Deferred[object]:
         """Do one request; fail with :class:`~cartnet.errors.Refused`."""
-        # What only waits for the log needs no coroutine, and is what is asked most.
-        answer: Deferred[object] = maybeDeferred(self._begin, request, caller)
+        try:
+            answer = self._begin(request, caller)
+        except Exception:
+            answer = fail()
+        # What only waits for the store needs no coroutine, and is what is asked most.
+        if type(answer) is not Deferred:
+            answer = Deferred.fromCoroutine(answer)
         if not answer.called:
             self._in_hand[answer] = None
-        return answer.addBoth(self._done, answer, request.call)
+        done: Deferred[object] = answer.addBoth(self._done, answer, request.call)
+        return done
 
     def stop(self) -> None:
         """Give up what is in hand: whether it has been done is not known here."""

@@ -21,7 +21,7 @@ from cartnet.checkout.coordinator import Coordinator, DeposedError
 from cartnet.checkout.saga import Superseded
 from cartnet.errors import Refused
 from cartnet.replica.ports import Watching
-from cartnet.shop import accounts, carts, contacts, orders
+from cartnet.shop import accounts, carts, contacts, orders, state
 from cartnet.shop.answers import (
     Cart,
     CheckoutBegun,
@@ -116,8 +116,8 @@ class ShardCalls:
                 "logout": lambda asked: self._logins.logout(asked),
                 "whoami": lambda asked: self._logins.whoami(asked),
                 "get_cart": self._get_cart,
-                "add_to_cart": self._have_in_cart,
-                "set_quantity": self._have_in_cart,
+                "add_to_cart": self._change_cart,
+                "set_quantity": self._change_cart,
                 "remove_from_cart": self._change_cart,
                 "merge_cart": self._merge,
                 "checkout": self._checkout,
@@ -168,14 +168,18 @@ class ShardCalls:
 
     # --- Carts -----------------------------------------------------------------------
 
-    async def _get_cart(self, asked: Asked) -> object:
+    def _get_cart(self, asked: Asked) -> Awaitable[object]:
         user = self._answering.user(asked)
-        return await self._answering.shown(
-            asked, lambda tables: self._offering(carts.read(tables, user(tables)))
-        )
 
-    def _offering(self, cart: Cart) -> Cart:
-        return replace(cart, checkout_takes=of_checkout(self._store.version))
+        def query(tables: Tables) -> Cart:
+            return self._shown(carts.find(tables, user(tables)))
+
+        if asked.request.stale:
+            return self._answering.shown(asked, query)
+        return self._store.read(query)
+
+    def _shown(self, cart: state.Cart) -> Cart:
+        return carts.shown(cart, of_checkout(self._store.version))
 
     async def _watch_cart(self, asked: Asked) -> object:
         session, user = self._answering.session(asked), self._answering.user(asked)
@@ -191,13 +195,8 @@ class ShardCalls:
             await self._answering.read_now(asked, user)
         return Watching(lambda sink: self._feed.subscribe(session, sink))
 
-    def _have_in_cart(self, asked: Asked) -> Awaitable[Cart]:
-        """Put an item in; an unchecked one once the inventory has been asked for it."""
-        if asked.args.unchecked:
-            return self._have_unchecked(asked)
-        return self._change_cart(asked)
-
     async def _have_unchecked(self, asked: Asked) -> Cart:
+        """Put an item in once the inventory has been asked for it."""
         command = self._command(asked)
         assert isinstance(command, AddToCart | SetQuantity)
         # A key that is remembered is answered whatever has become of the item. Where
@@ -206,8 +205,8 @@ class ShardCalls:
         if isinstance(answer, Refusal):
             answer.raise_()
         if answer is not None:
-            assert isinstance(answer, Cart)
-            return self._offering(answer)
+            assert isinstance(answer, state.Cart)
+            return self._shown(answer)
         unknown = not await self._is_sold(asked, command.item)
         return await self._change_in_time(asked, replace(command, unknown_item=unknown))
 
@@ -234,7 +233,9 @@ class ShardCalls:
     def _command(self, asked: Asked) -> KeyedCommand:
         return self._answering.command(asked, self._answering.session(asked))
 
-    def _change_cart(self, asked: Asked) -> Deferred[Cart]:
+    def _change_cart(self, asked: Asked) -> Awaitable[Cart]:
+        if getattr(asked.args, "unchecked", False):
+            return self._have_unchecked(asked)
         command = self._command(asked)
         proposed = self._store.propose(command)
         return proposed.addCallback(self._changed, asked, command)
@@ -242,12 +243,12 @@ class ShardCalls:
     def _changed(
         self, answer: Answer, asked: Asked, command: KeyedCommand
     ) -> Cart | Deferred[Cart]:
+        if isinstance(answer, state.Cart):
+            return self._shown(answer)
         if isinstance(answer, Refusal):
             answer.raise_()
-        if isinstance(answer, Frozen):
-            return Deferred.fromCoroutine(self._change_thawed(asked, command, answer))
-        assert isinstance(answer, Cart)
-        return self._offering(answer)
+        assert isinstance(answer, Frozen)
+        return Deferred.fromCoroutine(self._change_thawed(asked, command, answer))
 
     async def _change_thawed(
         self, asked: Asked, command: KeyedCommand, frozen: Frozen
@@ -257,8 +258,8 @@ class ShardCalls:
 
     async def _change_in_time(self, asked: Asked, command: KeyedCommand) -> Cart:
         answer = await self._propose_thawed(asked, command)
-        assert isinstance(answer, Cart)
-        return self._offering(answer)
+        assert isinstance(answer, state.Cart)
+        return self._shown(answer)
 
     async def _propose_thawed(self, asked: Asked, command: KeyedCommand) -> Answer:
         """Propose a user's command, again each time the checkout in its way has ended.
@@ -299,7 +300,8 @@ class ShardCalls:
         except Refused as refused:
             if (cart := refused.details.get("cart")) is not None:
                 # It takes the place of the cart that the caller has.
-                now = self._offering(msgspec.convert(cart, Cart))
+                takes = of_checkout(self._store.version)
+                now = replace(msgspec.convert(cart, Cart), checkout_takes=takes)
                 refused.details["cart"] = msgspec.to_builtins(now)
             raise
 

@@ -157,10 +157,9 @@ class Follower:
         if not is_compacted and log.term(sent.previous_index) != sent.previous_term:
             self._reject(leader, sent)
             return
-        match_index = sent.previous_index
-        for entry in sent.entries:
-            match_index += 1
-            assert entry.index == match_index, "entries follow each other"
+        match_index = sent.previous_index + len(sent.entries)
+        for at, entry in enumerate(sent.entries):
+            assert entry.index == sent.previous_index + at + 1, "they follow each other"
             if log.holds(entry.index, entry.term):
                 continue
             if entry.index <= raft.commit_index:
@@ -168,7 +167,8 @@ class Follower:
                 return
             if entry.index <= log.last_index:
                 raft.truncate_after(entry.index - 1)
-            log.append(entry)
+            log.append(*sent.entries[at:])
+            break
         if match_index > log.base_index:
             raft.commit_through(min(sent.commit_index, match_index))
         if is_compacted:

@@ -12,9 +12,9 @@ ENTRY_BYTES: int = 64
 """What an entry costs on the wire and in memory beside its command, roughly."""
 
 
-def size(entry: Entry) -> int:
-    """An entry's size in bytes, for windows and batches."""
-    return ENTRY_BYTES + len(memoryview(entry.command))
+def size(entries: Sequence[Entry]) -> int:
+    """The size of some entries in bytes, for windows and batches."""
+    return ENTRY_BYTES * len(entries) + sum([len(each.command) for each in entries])
 
 
 class Log:
@@ -47,7 +47,7 @@ class Log:
         self._run_terms = [term for _, term in runs]
         self.last_index = last_index
         self._cache: list[Entry] = list(tail)
-        self._cache_bytes = sum(size(entry) for entry in tail)
+        self._cache_bytes = size(tail)
         assert self._run_terms == sorted(self._run_terms), "terms never decrease"
         assert (last_index > base_index) == bool(self._run_starts)
         assert not runs or runs[0][0] == base_index + 1
@@ -108,21 +108,23 @@ class Log:
         """Whether the entry of ``term`` at ``index`` is neither here nor compacted."""
         return index > self.base_index and self.term(index) != term
 
-    def append(self, entry: Entry) -> None:
-        assert entry.index == self.last_index + 1
-        assert entry.term >= self.last_term
-        if not self._run_terms or entry.term > self._run_terms[-1]:
-            self._run_starts.append(entry.index)
-            self._run_terms.append(entry.term)
-        self._cache.append(entry)
-        self._cache_bytes += size(entry)
-        self.last_index = entry.index
+    def append(self, *entries: Entry) -> None:
+        terms = self._run_terms
+        for entry in entries:
+            assert entry.index == self.last_index + 1
+            if not terms or entry.term != terms[-1]:
+                assert entry.term >= self.last_term
+                self._run_starts.append(entry.index)
+                terms.append(entry.term)
+            self.last_index = entry.index
+        self._cache += entries
+        self._cache_bytes += size(entries)
 
     def truncate_after(self, index: int) -> None:
         """Drop the entries after ``index``, which a leader has contradicted (3.5)."""
         assert self.base_index <= index <= self.last_index
         keep = max(0, index - self.cached_from + 1)
-        self._cache_bytes -= sum(size(entry) for entry in self._cache[keep:])
+        self._cache_bytes -= size(self._cache[keep:])
         del self._cache[keep:]
         while self._run_starts and self._run_starts[-1] > index:
             self._run_starts.pop()
@@ -140,12 +142,13 @@ class Log:
         start = first - self.cached_from
         if start < 0:
             return None
-        if self._cache_bytes <= bytes_max:
-            return tuple(self._cache[start : start + entries_max])
+        wanted = self._cache[start : start + entries_max]
+        if self._cache_bytes <= bytes_max or size(wanted) <= bytes_max:
+            return tuple(wanted)
         taken: list[Entry] = []
         room = bytes_max
-        for entry in self._cache[start : start + entries_max]:
-            room -= size(entry)
+        for entry in wanted:
+            room -= size([entry])
             if room < 0 and taken:
                 break
             taken.append(entry)
@@ -158,7 +161,7 @@ class Log:
         assert term is not None
         gone = through - self.cached_from + 1
         if gone > 0:
-            self._cache_bytes -= sum(size(entry) for entry in self._cache[:gone])
+            self._cache_bytes -= size(self._cache[:gone])
             del self._cache[:gone]
         # Runs that end at or before ``through`` go; the one it cuts begins behind it.
         while self._run_starts and self._run_end(0) <= through:
@@ -186,5 +189,5 @@ class Log:
             return
         allowed = min(through - self.cached_from + 1, entries // 2)
         if allowed > 0:
-            self._cache_bytes -= sum(size(entry) for entry in self._cache[:allowed])
+            self._cache_bytes -= size(self._cache[:allowed])
             del self._cache[:allowed]

@@ -84,7 +84,7 @@ class Progress:
             return
         if not self._window:
             self._ticks_unacked = 0
-        size_bytes = sum(map(size, entries))
+        size_bytes = size(entries)
         self._window.append((entries[-1].index, len(entries), size_bytes))
         self._window_entries += len(entries)
         self._window_bytes += size_bytes

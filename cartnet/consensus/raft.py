@@ -17,7 +17,6 @@ What arrives during the transaction fills the next Ready: that is the group comm
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
 from random import Random
 from typing import Protocol
 
@@ -79,8 +78,7 @@ class Role(Protocol):
     def leader_crashed(self, leader: str) -> None: ...
 
 
-@dataclass
-class Output:
+class Output(msgspec.Struct):
     """What has come together for the outside, besides a Ready.
 
     :ivar messages: to be sent now.
@@ -91,18 +89,15 @@ class Output:
     :ivar snapshot_parts: parts of a snapshot that the leader sent.
     """
 
-    messages: list[Addressed] = field(default_factory=list)
-    confirmed_reads: list[ConfirmedRead] = field(default_factory=list)
-    fetches: list[tuple[str, int]] = field(default_factory=list)
-    snapshots: list[str] = field(default_factory=list)
-    snapshot_replies: list[tuple[str, InstallSnapshotReply]] = field(
-        default_factory=list
-    )
-    snapshot_parts: list[tuple[str, InstallSnapshot]] = field(default_factory=list)
+    messages: list[Addressed] = []
+    confirmed_reads: list[ConfirmedRead] = []
+    fetches: list[tuple[str, int]] = []
+    snapshots: list[str] = []
+    snapshot_replies: list[tuple[str, InstallSnapshotReply]] = []
+    snapshot_parts: list[tuple[str, InstallSnapshot]] = []
 
 
-@dataclass(frozen=True)
-class Ready:
+class Ready(msgspec.Struct, frozen=True):
     """What is to be done in one transaction, and said after it.
 
     :ivar hard_state: to be written, None where it is as it was.
@@ -272,8 +267,8 @@ class Raft:
         """Append commands to the log; return the first one's index. Leaders alone."""
         assert isinstance(self.role, Leader)
         first = self.log.last_index + 1
-        for index, command in enumerate(commands, first):
-            self.log.append(Entry(index, self.term, command))
+        numbered = enumerate(commands, first)
+        self.log.append(*[Entry(index, self.term, each) for index, each in numbered])
         own = AppendEntriesReply(self.term, match_index=self.log.last_index)
         self.send_when_synced(self.name, own)
         return first

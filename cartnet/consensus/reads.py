@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
+
+import msgspec
 
 
-@dataclass(frozen=True)
-class ConfirmedRead:
+class ConfirmedRead(msgspec.Struct, frozen=True):
     """A read that may run once the replica has applied ``read_index``."""
 
     ticket: int

@@ -10,14 +10,15 @@ from msgspec.structs import replace
 from typing_extensions import override
 
 from cartnet.shop.layout import LAYOUTS
+from cartnet.shop.rows import differences
 from cartnet.shop.state import Group, Item, LastOrder, OrderCounts, OrderEvent, Payment
-from cartnet.shop.tables import Rows, Tables
+from cartnet.shop.tables import Tables
 
 if TYPE_CHECKING:
     from cartnet.postgresql.dialect import GroupCursor
     from cartnet.seams import Cursor
-    from cartnet.shop.layout import Layout, Row, Table
-    from cartnet.shop.tables import Changes
+    from cartnet.shop.layout import Layout, Table
+    from cartnet.shop.rows import Changes
 
 S = TypeVar("S", bound=msgspec.Struct)
 
@@ -77,14 +78,15 @@ class Objects(Tables):
 
     @override
     def write(self, cursor: Cursor, changes: Changes) -> None:
-        rows = _Rows()
-        for (kind, *key), old, new in changes:
-            if kind not in _NOT_WRITTEN:
-                rows.change(LAYOUTS[kind], tuple(key), old, new)
-        for table, keys in rows.gone.items():
-            cursor.executemany(table.delete, keys)
-        written = [(table, _insert(table), new) for table, new in rows.new.items()]
-        written += [(table, _upsert(table), come) for table, come in rows.come.items()]
+        kept = {kind: changes[kind] for kind in changes if kind not in _NOT_WRITTEN}
+        tables = list(differences(kept))
+        for each in tables:
+            if keys := list(map(each.table.key_of, each.removed)):
+                cursor.executemany(each.table.delete(), keys)
+        # Had another transaction the same row to add, one of the two fails: it is done
+        # again, and finds it.
+        written = [(t.table, _insert(t.table), t.added) for t in tables if t.added]
+        written += [(t.table, _upsert(t.table), t.updated) for t in tables if t.updated]
         # All is locked in one order, and the counter at the end. Whoever has counted on
         # holds that row, so that what was counted is committed in its order.
         written.sort(key=lambda each: each[0] in _COLUMNS)
@@ -94,28 +96,6 @@ class Objects(Tables):
                 cursor.execute(_COUNT)
                 counts = True
             cursor.execute(sql, [list(column) for column in zip(*found, strict=True)])
-
-
-class _Rows(Rows):
-    """Rows that are to be written; ``new`` ones where there must be none.
-
-    Had another transaction the same row to add, one of the two fails: it is done again,
-    and finds it.
-    """
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.new: dict[Table, list[Row]] = {}
-
-    @override
-    def _change(self, table: Table, key: Row, old: Row | None, new: Row | None) -> None:
-        if old == new:
-            return
-        if new is None:
-            self.gone.setdefault(table, []).append(key)
-        else:
-            rows = self.new if old is None else self.come
-            rows.setdefault(table, []).append(new)
 
 
 @cache

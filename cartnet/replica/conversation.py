@@ -98,6 +98,7 @@ class Conversation(Protocol):
         self._bytes_while_paused = 0
         self._said_its_last = False
         self._ended = False
+        self._is_over = False  # It has ended, or is closing.
         self._heard_at = listener.clock.seconds()
         self._hello_since: float | None = None
         self._unfinished_since: float | None = None
@@ -114,10 +115,6 @@ class Conversation(Protocol):
         """Whether it was cut off or lost; the listener hears of it a moment later."""
         return self._ended
 
-    @property
-    def _is_over(self) -> bool:
-        return self._ended or self._closing_since is not None
-
     # --- what the listener and the requests ask of it --------------------------------
 
     @property
@@ -129,21 +126,21 @@ class Conversation(Protocol):
 
     def write(self, line: bytes) -> None:
         """Send a line, given without its end; one who never reads is cut off."""
-        if self._gate.paused and not self.supervises:
-            self._gate.enter(self._write, line)
+        if self._gate.shut and not self.supervises:
+            self._gate.enter(self._write_if_reachable, line)
         else:
-            self._write(line)
-
-    def _write(self, line: bytes) -> None:
-        if self._gate.isolated and not self.supervises:
-            self._lost_a_line = True
-        elif not self._is_over:
             self._send(line)
-        if self._held:
-            # This may have been an answer that they waited for.
+
+    def _write_if_reachable(self, line: bytes) -> None:
+        if self._gate.isolated:
+            self._lost_a_line = True
             self._take_held()
+        else:
+            self._send(line)
 
     def _send(self, line: bytes) -> None:
+        if self._is_over:
+            return
         if self.trusted:
             self._stream.write(line + b"\n")  # Many at once leave together.
         else:
@@ -156,6 +153,9 @@ class Conversation(Protocol):
             if self._bytes_while_paused > bytes_max:
                 self._listener.refused(self.address, "it does not read its answers")
                 self.abort()
+        if self._held:
+            # This may have been an answer that they waited for.
+            self._take_held()
 
     def idle(self) -> None:
         """Nothing is in hand: end, if the other side has said its last."""
@@ -166,6 +166,7 @@ class Conversation(Protocol):
         """End once what was written has left."""
         if self._is_over:
             return
+        self._is_over = True
         self._closing_since = self._listener.clock.seconds()
         self._end_serving()
         # A paused producer would be asked for more instead of the stream's end.
@@ -257,20 +258,20 @@ class Conversation(Protocol):
             lines = self._splitter.feed(data)
         except LineTooLong as error:
             lines = [*error.lines, _TOO_LONG]
-        if not self._splitter.unfinished:
+        unfinished = self._splitter.unfinished
+        if not unfinished:
             self._unfinished_since = None
         elif lines or self._unfinished_since is None:
             self._unfinished_since = self._heard_at
         self._held.extend(lines)
         self._take_held()
-        if not (self.trusted or self._is_over):
+        if unfinished != self.unfinished_bytes and not (self.trusted or self._is_over):
             self._count_unfinished(self._splitter.unfinished)
 
     def _begin_tls(self, edge: Edge, data: bytes) -> None:
         """Go on by TLS: what has come is its handshake."""
         self._is_secure = True
         self._stream.startTLS(edge.of_port())
-        self._outlet = Outlet(self._stream)
         self._stream.protocol.dataReceived(data)
 
     def _count_unfinished(self, size: int) -> None:
@@ -336,7 +337,10 @@ class Conversation(Protocol):
             return  # What was answered at once is heard of in the middle of it.
         self._taking = True
         try:
-            while self._held and not self._has_to_wait:
+            while self._held and not self._paused:
+                # One of the cluster's own processes brings many users' requests.
+                if not self.trusted and self._serving and self._serving.full:
+                    break
                 self._take_line(self._held.popleft())
         finally:
             self._taking = False
@@ -346,14 +350,6 @@ class Conversation(Protocol):
             self._hold()
         elif self._holding:
             self._read_again()
-
-    @property
-    def _has_to_wait(self) -> bool:
-        if self._paused:
-            return True
-        # A connection of the cluster's own processes carries many users' requests.
-        serving = self._serving
-        return serving is not None and serving.full and not self.trusted
 
     @property
     def _lacks_tls(self) -> bool:
@@ -499,7 +495,7 @@ class Conversation(Protocol):
     # --- ends -------------------------------------------------------------------------
 
     def _end(self) -> None:
-        self._ended = True
+        self._ended = self._is_over = True
         self._end_serving()
 
     def _end_serving(self) -> None:

@@ -192,7 +192,8 @@ class Driver:
         if not self.raft.leads:
             raise self._surroundings.not_leader()
         answered = self._proposals.add(payload)
-        self._wake()
+        if not self.raft.is_writing:  # Else it could go nowhere before that has ended.
+            self._wake()
         return answered
 
     def read(self, query: Callable[[Tables], T]) -> Deferred[T]:
@@ -334,11 +335,11 @@ class Driver:
         write = Write(
             ready.hard_state,
             ready.entries,
-            ready.commit_index,
+            # Else the file hears of it with the tables: that is a page less to sync.
+            ready.commit_index if ready.commit_index > raft.applied_index else 0,
             ready.must_sync,
             compact_through=self._compact_through(),
             flush=self._flush_due,
-            applies=ready.commit_index > raft.applied_index,
         )
         if write.flush:
             self._ticks_unflushed = 0
@@ -404,9 +405,8 @@ class Driver:
 
     def _answer(self, answers: tuple[Applied, ...]) -> None:
         """Tell all who wait for entries that have been applied."""
-        for applied in answers:
-            self._proposals.applied(applied.index, applied.term, applied.answer)
         if answers:
+            self._proposals.applied(answers)
             self._reads.applied(answers[-1].index)
             self._surroundings.applied(answers[-1].index)
 
@@ -448,9 +448,7 @@ class Driver:
         self._reads.applied(self.raft.applied_index)
         queries = self._reads.take_runnable()
         if queries is not None:
-            done = self._flushed().addCallback(
-                lambda _: self._storage.read(queries.run)
-            )
+            done = self._storage.read_objects(queries.run)
             done.addCallback(queries.answer).addCallback(self._read_more)
             done.addErrback(self._fail)
 

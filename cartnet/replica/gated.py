@@ -24,6 +24,8 @@ from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
 from typing_extensions import override
 from zope.interface import implementer
 
+from cartnet.transport.writing import Outlet
+
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
     from twisted.internet.interfaces import IProtocolFactory, IStreamServerEndpoint
@@ -124,10 +126,8 @@ class GatedClock:
         self.inner = inner
         self.gate = gate
         self.held: list[_Timer] = []
+        self.seconds = inner.seconds
         gate.on_resume(self._rearm)
-
-    def seconds(self) -> float:
-        return self.inner.seconds()
 
     def callLater(
         self, delay: float, callable: Callable[..., object], *args: object, **kw: object
@@ -258,6 +258,8 @@ class _Connection(ProtocolWrapper):
     @override
     def makeConnection(self, transport: Any) -> None:
         self._stream = transport
+        eager = getattr(self.wrappedProtocol, "eager", False)
+        self._outlet = Outlet(transport) if eager else transport
         self._network.connections[self] = None
         self._gate.enter(super().makeConnection, transport)
 
@@ -293,7 +295,7 @@ class _Connection(ProtocolWrapper):
     @override
     def write(self, data: bytes) -> None:
         if not self._gate.shut:
-            self._stream.write(data)
+            self._outlet.write(data)
         else:
             self._gate.enter(self._write, data)
 
@@ -301,7 +303,7 @@ class _Connection(ProtocolWrapper):
         if self._gate.isolated:
             self.lossy = True
         else:
-            self._stream.write(data)
+            self._outlet.write(data)
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:

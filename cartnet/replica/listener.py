@@ -229,7 +229,7 @@ class Listener:
     def answered(self) -> None:
         """The host is done with a request, whoever still waits for the answer."""
         self.in_flight -= 1
-        if not self.in_flight:
+        if self._drained and not self.in_flight:
             drained, self._drained = self._drained, []
             for waiting in drained:
                 waiting.callback(None)

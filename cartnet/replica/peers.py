@@ -159,6 +159,7 @@ class _Peer:
             self._seams.clock,
             _nothing_to_hear,
             self._lost,
+            eager=True,
         )
         self._dialling.addCallbacks(self._proven, self._failed)
 

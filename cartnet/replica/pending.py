@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from msgspec import Raw
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.seams import Cursor
+    from cartnet.storage.transaction import Applied
 
 
 class Proposals:
@@ -76,23 +76,27 @@ class Proposals:
             self._in_log[index] = (term, answered, since)
         self.waiting.clear()
 
-    def applied(self, index: int, term: int, answer: Any) -> None:
-        """The entry at ``index`` has been applied: tell whoever proposed for there."""
-        proposed = self._of_lost_office.pop(index, [])
-        if index in self._in_log:
-            proposed.append(self._in_log.pop(index))
-        for proposed_term, answered, since in proposed:
-            if answered.called:
+    def applied(self, entries: Iterable[Applied]) -> None:
+        """Entries have been applied: tell whoever proposed for their indexes."""
+        if not self._in_log:
+            return
+        now = self._clock.seconds()
+        for entry in entries:
+            last = self._in_log.pop(entry.index, None)
+            if last is None:
                 continue
-            if proposed_term == term:
-                now = self._clock.seconds()
-                self.answered += 1
-                self.latencies.add(now, now - since)
-                answered.callback(answer)
-            else:
-                # Another term's entry is there: this one never will be.
-                lost = "the leader changed before it was replicated"
-                answered.errback(Failure(Refused("unavailable", lost)))
+            earlier = self._of_lost_office.pop(entry.index, ())
+            for term, answered, since in (*earlier, last):
+                if answered.called:
+                    continue
+                if term == entry.term:
+                    self.answered += 1
+                    self.latencies.add(now, now - since)
+                    answered.callback(entry.answer)
+                else:
+                    # Another term's entry is there: this one never will be.
+                    lost = "the leader changed before it was replicated"
+                    answered.errback(Failure(Refused("unavailable", lost)))
 
     def passed(self, last_index: int) -> None:
         """A snapshot holds what became of the entries up to an index, not who asked."""
@@ -143,9 +147,8 @@ class Queries:
     reads: list[_Read]
     results: list[Any] = field(default_factory=list)
 
-    def run(self, cursor: Cursor) -> None:
+    def run(self, tables: Tables) -> None:
         """In the reader's thread: one failing query fails its own read alone."""
-        tables = Tables(cursor)
         for read in self.reads:
             try:
                 self.results.append(read.query(tables))

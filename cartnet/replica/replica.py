@@ -59,6 +59,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+_encode = msgspec.json.Encoder().encode
+
 MakeCalls: TypeAlias = "Callable[[Store, Callable[[Failure], None]], Calls]"
 """Makes a group's calls over its objects; the second is told of a broken belief."""
 
@@ -312,8 +314,7 @@ class Replica:
 
     def propose(self, command: Command) -> Deferred[Answer]:
         """See :meth:`cartnet.shop.store.Store.propose`."""
-        stamped = Stamped(self.now(), command)
-        payload = msgspec.json.encode(stamped)
+        payload = _encode(Stamped(self._log_time.now(), command))
         if len(payload) > PROPOSAL_BYTES_MAX:
             raise Refused(
                 "too_large",
@@ -336,12 +337,10 @@ class Replica:
     def send(self, voter: str, message: PeerMessage) -> None:
         meeting = self._whole.meeting
         # A member of release 0.1.0 refuses a field that it does not know.
-        if meeting.speaks(voter) > versions.FIRST:
-            match message:
-                case Heartbeat():
-                    message = replace(message, clock_ms=self._log_time.now_ms)
-                case HeartbeatReply():
-                    message = replace(message, clock_ms=self._log_time.wall_ms)
+        if type(message) is Heartbeat and meeting.speaks(voter) > versions.FIRST:
+            message = replace(message, clock_ms=self._log_time.now_ms)
+        elif type(message) is HeartbeatReply and meeting.speaks(voter) > versions.FIRST:
+            message = replace(message, clock_ms=self._log_time.wall_ms)
         meeting.send(voter, message)
 
     def applied(self, index: int) -> None:

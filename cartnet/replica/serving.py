@@ -101,8 +101,7 @@ class Bounds:
     watches: int
 
 
-@dataclass(slots=True)
-class _InHand:
+class _InHand(msgspec.Struct):
     """A request that the service was given.
 
     :ivar answer_bytes: what its answer may come to, where that may be much.

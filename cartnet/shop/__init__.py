@@ -5,6 +5,7 @@ Read in this order::
     state.py         what the machines keep: a struct a table
     layout.py        how objects lie in tables
     tables.py        objects in memory, and the tables that follow them
+    rows.py          the rows by which these have to change
     commands.py      what goes in, as it stands in a log entry
     inventory_commands.py    the same for the inventory
     answers.py       what comes out

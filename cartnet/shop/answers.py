@@ -11,6 +11,7 @@ from typing import Any, NoReturn
 import msgspec
 
 from cartnet.errors import Code, Refused
+from cartnet.shop import state
 from cartnet.shop.commands import Lapsed, OutOfStock, PriceChanged, Taken
 from cartnet.shop.inventory_commands import TakeLine
 
@@ -103,7 +104,7 @@ class AccountDeleted(msgspec.Struct, frozen=True):
 # --- Carts and orders ----------------------------------------------------------------
 
 
-class CartLine(msgspec.Struct, frozen=True):
+class CartLine(msgspec.Struct, frozen=True, gc=False):
     item: str
     quantity: int
 
@@ -412,7 +413,7 @@ Answer = (
     | SessionClosed
     | Account
     | AccountDeleted
-    | Cart
+    | state.Cart
     | Frozen
     | CheckoutBegun
     | ReturnBegun

@@ -43,27 +43,28 @@ def read(tables: Tables, username: str) -> answers.Cart:
     return shown(find(tables, username))
 
 
-def shown(cart: state.Cart) -> answers.Cart:
-    """Return a cart as its calls answer with it."""
+def shown(cart: state.Cart, checkout_takes: tuple[str, ...] = ()) -> answers.Cart:
+    """Return a cart as its calls answer with it.
+
+    The machine answers with the cart itself: on a follower nobody waits for more.
+    """
     lines = tuple([answers.CartLine(line.item, line.quantity) for line in cart.lines])
-    return answers.Cart(cart.version, lines, cart.pending)
+    return answers.Cart(cart.version, lines, cart.pending, checkout_takes)
 
 
 def change(
     tables: Tables, index: int, cart: state.Cart, item: str, quantity: int
-) -> answers.Cart | Frozen | Refusal:
+) -> state.Cart | Frozen | Refusal:
     """Make it ``quantity`` of ``item`` in a cart; 0 removes it, and may find none."""
     changed = with_quantity(cart, index, item, quantity)
-    if not isinstance(changed, state.Cart):
-        return changed
-    if changed is not cart:
+    if isinstance(changed, state.Cart) and changed is not cart:
         tables.put(changed)
-    return shown(changed)
+    return changed
 
 
 def merge(
     tables: Tables, index: int, cart: state.Cart, items: Sequence[CartItem]
-) -> answers.Cart | Frozen | Refusal:
+) -> state.Cart | Frozen | Refusal:
     """Put so many more of some items into a cart; all of them, or none."""
     merged = cart
     for each in items:
@@ -75,7 +76,7 @@ def merge(
         merged = changed
     merged = replace(merged, version=cart.version + 1)
     tables.put(merged)
-    return shown(merged)
+    return merged
 
 
 def with_quantity(

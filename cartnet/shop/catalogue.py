@@ -152,7 +152,9 @@ def changes(
     oldest = max(0, latest - REVISIONS_BEHIND_MAX)
     if from_revision is None or not oldest <= from_revision <= latest:
         return Changes(latest, True, items(tables, hidden=hidden).items, ())
-    changed = tables.select(state.Item, "revision > ? ORDER BY item", from_revision)
+    # Sorted here, or SQLite would go through all items in the order of their ids.
+    changed = tables.select(state.Item, "revision > ?", from_revision)
+    changed.sort(key=lambda item: item.item)
     if len(changed) > CATALOGUE_ITEMS_MAX:
         return Changes(latest, True, items(tables, hidden=hidden).items, ())
     here = [

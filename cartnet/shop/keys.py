@@ -10,6 +10,7 @@ inventory) as it is now. No password is ever among the arguments: ``create_accou
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
+from zlib import crc32
 
 import msgspec
 
@@ -30,25 +31,30 @@ CONFLICT: Final = Refusal(
     "This key was used before with another call or other arguments; use a new key.",
 )
 
-_NUMBERS: Final = "numbers of keys"
+_USED: Final = "keys used"
+"""With a username, the note that :func:`_used` returns."""
 
-_LAST: Final = ""
-"""Stands for a user's last key, whatever it was; none is empty."""
+_PRINT_BYTES: Final = 4
+
+_PRINTS_PER_OBJECT: Final = 32
+"""So many fingerprints take about as much memory as one object."""
 
 _ENCODER = msgspec.json.Encoder()
 _REFUSAL = msgspec.json.Decoder(Refusal)
 
 
-class KeyedCall(msgspec.Struct, frozen=True):
+class KeyedCall(msgspec.Struct, frozen=True, gc=False):
     """A call that its user gave a key.
 
     :ivar arguments: canonical JSON, so that equal arguments are equal texts.
+    :ivar fingerprint: of the key; few others have the same.
     """
 
     username: str
     key: str
     call: str
     arguments: str
+    fingerprint: bytes
 
 
 class Remembered(msgspec.Struct, frozen=True):
@@ -66,7 +72,9 @@ def keyed_call(username: str, command: KeyedCommand) -> KeyedCall | None:
     if command.key is None:
         return None
     encoded = _ENCODER.encode(command.arguments()).decode()
-    return KeyedCall(username, command.key, command.call, encoded)
+    return KeyedCall(
+        username, command.key, command.call, encoded, _fingerprint(command.key)
+    )
 
 
 def recall(tables: Tables, keyed: KeyedCall, now: int) -> Remembered | Refusal | None:
@@ -74,8 +82,8 @@ def recall(tables: Tables, keyed: KeyedCall, now: int) -> Remembered | Refusal |
 
     A key that was used with another call or other arguments is a ``conflict``.
     """
-    numbers = tables.notes.get((_NUMBERS, keyed.username))
-    if numbers is not None and keyed.key not in numbers:
+    used = tables.notes.get((_USED, keyed.username))
+    if used is not None and keyed.fingerprint not in used[1]:
         return None
     key = tables.get(Key, keyed.username, keyed.key)
     if key is None or now - key.remembered_at >= KEY_SECONDS_MAX:
@@ -97,8 +105,8 @@ def remember(
 
     Beyond ``KEYS_PER_USER_MAX`` the user's oldest key is forgotten.
     """
-    numbers = _numbers(tables, keyed.username)
-    number = numbers[_LAST] + 1
+    last, prints = _used(tables, keyed.username)
+    number = last + 1
     new = Key(
         index,
         keyed.username,
@@ -108,14 +116,14 @@ def remember(
         keyed.arguments,
         now,
         outcome if isinstance(outcome, int) else None,
-        _encoded(outcome) if isinstance(outcome, Refusal) else None,
+        _encoded(outcome) if type(outcome) is Refusal else None,
     )
-    if keyed.key in numbers:
-        tables.put(new)  # The older one has lapsed unnoticed.
+    if keyed.fingerprint in prints:
+        tables.put(new)  # An older one may have lapsed unnoticed.
     else:
         tables.add(new)
-    tables.note(keyed.key, number, numbers)
-    tables.note(_LAST, number, numbers)
+    prints = (prints + keyed.fingerprint)[-_PRINT_BYTES * KEYS_PER_USER_MAX :]
+    tables.note((_USED, keyed.username), (number, prints))
     surplus = number - KEYS_PER_USER_MAX
     if surplus > 0:
         # As long as fewer objects are unwritten than a user has keys, it is written.
@@ -124,8 +132,9 @@ def remember(
         for old in search(Key, "username = ? AND number = ?", keyed.username, surplus):
             # What is found may have another number in memory: its key was used anew.
             if old.number == surplus:
-                _forget(tables, old)
-    tables.held += 1
+                tables.remove(old)
+    elif number % _PRINTS_PER_OBJECT == 0:
+        tables.held += 1
 
 
 def refuse(
@@ -149,9 +158,9 @@ def forget_lapsed(tables: Tables, now: int) -> None:
     for key in tables.select(Key, oldest, KEYS_FORGOTTEN_AT_ONCE_MAX):
         if now - key.remembered_at < KEY_SECONDS_MAX:
             break
-        if _numbers(tables, key.username)[_LAST] == key.number:
-            tables.note(_LAST, 0, _numbers(tables, key.username))  # They begin anew.
-        _forget(tables, key)
+        if _used(tables, key.username)[0] == key.number:
+            tables.note((_USED, key.username), (0, b""))  # They begin anew.
+        tables.remove(key)
     left = tables.select(Key, oldest, 1)
     # None lapses before that: those to come are younger.
     first = left[0].remembered_at if left else now
@@ -160,46 +169,43 @@ def forget_lapsed(tables: Tables, now: int) -> None:
 
 def forget_user(tables: Tables, username: str) -> None:
     """Drop all of a user's keys: there is no such user any more."""
-    found = tables.select(Key, "username = ?", username)
-    numbers = _numbers(tables, username)
-    for key in found:
-        _forget(tables, key)
-    tables.note(_LAST, 0, numbers)  # Whoever is called that next begins anew.
+    for key in tables.select(Key, "username = ?", username):
+        tables.remove(key)
+    tables.note((_USED, username), (0, b""))  # Whoever is called that next begins anew.
 
 
-def _forget(tables: Tables, key: Key) -> None:
-    # Not by `note`: keys to forget are searched for, which no attempt gets through.
-    _numbers(tables, key.username).pop(key.key, None)
-    tables.held -= 1
-    tables.remove(key)
+def _used(tables: Tables, username: str) -> tuple[int, bytes]:
+    """Return the number of a user's last key, 0 without any, and the fingerprints of
+    all, oldest first; those of some forgotten keys may be among them.
 
-
-def _numbers(tables: Tables, username: str) -> dict[str, int]:
-    """Return the numbers of the user's keys, and the last one, 0 without any.
-
-    So it is known of a new key that it is new.
+    So a few bytes a key tell of nearly every new key that it is new.
     """
-    numbers: dict[str, int] | None = tables.notes.get((_NUMBERS, username))
-    if numbers is None:
+    used: tuple[int, bytes] | None = tables.notes.get((_USED, username))
+    if used is None:
         # Whoever changes the user's keys asks for this first: they are as written.
         tables.cursor.execute(
-            "SELECT key, number FROM remembered_keys WHERE username = ?", (username,)
+            "SELECT number, key FROM remembered_keys WHERE username = ?"
+            " ORDER BY number",
+            (username,),
         )
-        numbers = dict(tables.cursor.fetchall())
-        numbers[_LAST] = max(numbers.values(), default=0)
-        tables.note((_NUMBERS, username), numbers)
-        tables.held += len(numbers)
-    return numbers
+        rows = tables.cursor.fetchall()
+        prints = b"".join([_fingerprint(key) for _, key in rows])
+        used = (rows[-1][0] if rows else 0, prints)
+        tables.note((_USED, username), used)
+        tables.held += 1 + len(rows) // _PRINTS_PER_OBJECT
+    return used
+
+
+def _fingerprint(key: str) -> bytes:
+    return crc32(key.encode()).to_bytes(_PRINT_BYTES)
 
 
 def know(
     tables: Tables, username: str, key: str | None, last: int, number: int | None
 ) -> None:
     """Take the numbers of a user's last key, and of one of them, from who has them."""
-    numbers = {_LAST: last}
-    if key is not None and number is not None:
-        numbers[key] = number
-    tables.note((_NUMBERS, username), numbers)
+    prints = b"" if key is None or number is None else _fingerprint(key)
+    tables.note((_USED, username), (last, prints))
 
 
 def _encoded(refusal: Refusal) -> str:

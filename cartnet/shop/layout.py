@@ -38,6 +38,8 @@ HASH_BYTES: Final = 32
 
 # MessagePack tells integers, text, null and blobs apart, each in its shortest form.
 _encode = msgspec.msgpack.Encoder().encode
+_HASH: Final = blake2b(digest_size=HASH_BYTES)
+_number = int.from_bytes
 
 
 class Since(NamedTuple):
@@ -147,37 +149,58 @@ class Table:
 
         return hash_some if added else hash_all
 
-    def upsert(self, width: int) -> str:
-        """The statement that writes a row of so many columns."""
-        known = self._upserts.get(width)
+    def digest(self, rows: Iterable[Row]) -> int:
+        """Return the sum of some rows' hashes."""
+        if self._added:
+            return sum(map(self.hash, rows))
+        # As `hashed`, without a call of ours for each: an add has four such rows.
+        name, total = (self.name,), 0
+        for row in rows:
+            hashing = _HASH.copy()
+            hashing.update(_encode(name + row))
+            total += _number(hashing.digest())
+        return total
+
+    def upsert(self, width: int, rows: int = 1) -> str:
+        """The statement that writes so many rows of so many columns."""
+        known = self._upserts.get((width, rows))
         if known is None:
             names = [each.name for each in self.columns[:width]]
             rest = [name for name in names if name not in self.key]
             changes = ", ".join(f"{name} = excluded.{name}" for name in rest)
-            known = self._upserts[width] = (
+            marks = f"({', '.join('?' * width)})"
+            known = self._upserts[width, rows] = (
                 f"INSERT INTO {self.name} ({', '.join(names)})"
-                f" VALUES ({', '.join('?' * width)})"
+                f" VALUES {', '.join([marks] * rows)}"
                 f" ON CONFLICT ({', '.join(self.key)}) DO UPDATE SET {changes}"
             )
         return known
 
     @cached_property
-    def _upserts(self) -> dict[int, str]:
+    def _upserts(self) -> dict[tuple[int, int], str]:
         return {}
+
+    @cached_property
+    def key_of(self) -> Callable[[Row], Row]:
+        """Return the key of a row."""
+        names = [each.name for each in self.columns]
+        places = [names.index(name) for name in self.key]
+        return lambda row: tuple([row[at] for at in places])
 
     @cached_property
     def where_key(self) -> str:
         return " AND ".join(f"{name} = ?" for name in self.key)
 
-    @cached_property
-    def delete(self) -> str:
-        """The statement that deletes the row of a key."""
-        return f"DELETE FROM {self.name} WHERE {self.where_key}"
+    def delete(self, rows: int = 1) -> str:
+        """The statement that deletes the rows of so many keys."""
+        return f"DELETE FROM {self.name} WHERE {' OR '.join([self.where_key] * rows)}"
 
 
 def hashed(row: Row) -> int:
     """Return the hash of a row, the name of its table first."""
-    return int.from_bytes(blake2b(_encode(row), digest_size=HASH_BYTES).digest())
+    hashing = _HASH.copy()
+    hashing.update(_encode(row))
+    return _number(hashing.digest())
 
 
 TABLES: Final[dict[str, Table]] = {}
@@ -198,7 +221,7 @@ class Layout:
     kind: Any
     table: Table
     always: bool
-    kept: Callable[[Any], bool]
+    kept: bool | Callable[[Any], bool]
     line: Any = None
     lines: Table | None = None
     ordered_by: str = ""
@@ -279,10 +302,9 @@ def stored(
             line_key = (*key, rest[0].name)
             line_table = Table(lines, (*head, *rest), line_key, line_key)
             TABLES[lines] = line_table
-        keeps = kept if callable(kept) else lambda _: kept
         assert kind.__name__ not in LAYOUTS, "kinds are told apart by their names"
         LAYOUTS[kind.__name__] = Layout(
-            kind, table, always, keeps, line, line_table, ordered_by
+            kind, table, always, kept, line, line_table, ordered_by
         )
         return kind
 

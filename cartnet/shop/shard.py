@@ -105,17 +105,11 @@ class Shard:
         stamped = _DECODER.decode(payload)
         now = users.advance(tables, stamped.time)
         command = stamped.command
+        if isinstance(command, UserCommand):
+            return _do_once(tables, index, now, command)
         if isinstance(command, people.AccountCommand):
             return people.do(tables, index, now, command)
         match command:
-            case (
-                AddToCart()
-                | SetQuantity()
-                | RemoveFromCart()
-                | MergeCart()
-                | BeginCheckout()
-            ):
-                return _do_once(tables, index, now, command)
             case FinishCheckout():
                 return _finish(tables, now, command)
             case MarkOrder() | CancelOrder() | ConfirmPayment() | ConfirmRefund():
@@ -158,7 +152,7 @@ def _recall(tables: Tables, keyed: keys.KeyedCall, now: int) -> Answer | None:
     if recalled.refusal is not None:
         return recalled.refusal
     if recalled.order_index is None:
-        return carts.read(tables, keyed.username)
+        return carts.find(tables, keyed.username)
     order = tables.get(state.Order, recalled.order_index)
     assert order is not None, "a refused checkout's key answers with its refusal"
     return (
@@ -179,6 +173,8 @@ def _do_once(tables: Tables, index: int, now: int, command: UserCommand) -> Answ
         return recalled
     answer = _do(tables, index, username, command)
     match answer:
+        case Cart():
+            keys.remember(tables, index, now, keyed, None)
         case Frozen() | Refusal(code="unavailable" | "bad_request"):
             # Nothing was decided: the same key may try again once that has passed.
             pass
@@ -187,11 +183,13 @@ def _do_once(tables: Tables, index: int, now: int, command: UserCommand) -> Answ
         case CheckoutBegun():
             keys.remember(tables, index, now, keyed, answer.index)
         case _:
-            keys.remember(tables, index, now, keyed, None)
+            assert_never(answer)
     return answer
 
 
-def _do(tables: Tables, index: int, username: str, command: UserCommand) -> Answer:
+def _do(
+    tables: Tables, index: int, username: str, command: UserCommand
+) -> Cart | CheckoutBegun | Frozen | Refusal:
     cart = carts.find(tables, username)
     match command:
         case AddToCart():

@@ -7,24 +7,23 @@ searches alone.
 
 from __future__ import annotations
 
+from collections import defaultdict
+from itertools import chain
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar, cast
 
 import msgspec
-from msgspec.structs import astuple
 
-from cartnet.limits import OBJECTS_KEPT_MAX
+from cartnet.limits import OBJECTS_KEPT_MAX, STATEMENT_ROWS
 from cartnet.shop.layout import LAYOUTS, Layout, Row, Table
+from cartnet.shop.rows import Changes, differences
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
     from cartnet.seams import Cursor
 
 S = TypeVar("S", bound=msgspec.Struct)
 T = TypeVar("T")
-
-Changes = list[tuple[Row, Any, Any]]
-"""Where an object is in memory, what it was, and what it is."""
 
 _MISSING: Final = object()
 
@@ -44,6 +43,7 @@ class Tables:
     :ivar notes: what a machine has worked out of its tables, by whatever key; forgotten
         along with the objects. Change them by :meth:`note`.
     :ivar held: how many lines of objects, and notes, are in memory; about.
+    :ivar generation: counts how often all was forgotten.
     """
 
     def __init__(self, cursor: Cursor) -> None:
@@ -51,7 +51,7 @@ class Tables:
         self.change = 0
         self.notes: dict[Any, Any] = {}
         self._known: dict[Row, Any] = {}
-        self.held = 0
+        self.held = self.generation = 0
         self._before: dict[Row, Any] = {}
         self._widths: dict[str, int] = {}
         # What an attempt has assigned, with what was there before.
@@ -59,11 +59,12 @@ class Tables:
 
     def get(self, kind: type[S], *key: Any) -> S | None:
         """Return the object of a key, or ``None``."""
-        address = (kind.__name__, *key)
+        found: S | None
         try:
-            return cast("S | None", self._known[address])
+            found = self._known[kind.__name__, *key]
         except KeyError:
-            return cast("S | None", self._read(address))
+            found = self._read((kind.__name__, *key))
+        return found
 
     def put(self, new: msgspec.Struct) -> None:
         """Keep an object, in place of any of its key."""
@@ -89,10 +90,13 @@ class Tables:
 
     def note(self, key: Any, value: Any, among: dict[Any, Any] | None = None) -> None:
         """Put something into the notes, or into a dict that is one of them."""
-        self._assign(self.notes if among is None else among, key, value)
+        where = self.notes if among is None else among
+        if self._undo is not None:
+            self._undo.append((where, key, where.get(key, _MISSING)))
+        where[key] = value
 
-    def attempt(self, act: Callable[[Tables], T]) -> T:
-        """Do something with what is in memory, or nothing at all.
+    def attempt(self, act: Callable[..., T], *arguments: Any) -> T:
+        """Do ``act(self, *arguments)`` with what is in memory, or nothing at all.
 
         :raises NotInMemory: that is not enough: all is as it was.
         """
@@ -100,7 +104,7 @@ class Tables:
         undo: list[tuple[dict[Any, Any], Any, Any]] = []
         self._undo = undo
         try:
-            return act(self)
+            return act(self, *arguments)
         except NotInMemory:
             for where, key, former in reversed(undo):
                 if former is _MISSING:
@@ -142,58 +146,68 @@ class Tables:
 
         Until that is done, nobody may read these tables.
         """
-        changes: Changes = []
-        before, self._before = self._before, {}
+        changes: Changes = defaultdict(list)
+        known, before, self._before = self._known, self._before, {}
         for address, old in before.items():
-            layout, new = LAYOUTS[address[0]], self._known[address]
+            layout, new = LAYOUTS[address[0]], known[address]
             if new is not old:
-                changes.append((address, old, new))
-            is_kept = layout.kept(new)
+                changes[address[0]].append((old, new))
+            kept = layout.kept
+            if kept is not True and (kept is False or not kept(new)):
+                new = None
+                del known[address]
             if layout.lines is not None:
-                self.held += len(new.lines) if is_kept and new is not None else 0
+                self.held += len(new.lines) if new is not None else 0
                 self.held -= len(old.lines) if old is not None else 0
-            if not is_kept:
-                del self._known[address]
         if len(self._known) + self.held > OBJECTS_KEPT_MAX:
             self.forget()
         return changes
 
     def write(self, cursor: Cursor, changes: Changes) -> None:
         """Write what was handed over. Another thread may use the objects meanwhile."""
-        rows = Rows()
-        for address, old, new in changes:
-            rows.change(LAYOUTS[address[0]], address[1:], old, new)
-        self.change += rows.digest
-        for table, keys in rows.gone.items():
-            cursor.executemany(table.delete, keys)
-        for table, come in rows.come.items():
-            width = self._width(cursor, table)
+        for rows in differences(changes):
+            table = rows.table
+            self.change += rows.digest()
+            for size, keys in _batches(list(map(table.key_of, rows.removed))):
+                cursor.execute(table.delete(size), keys)
+            written, width = rows.updated + rows.added, self._width(cursor, table)
             if width < table.width:
-                come = [row[:width] for row in come]
-            cursor.executemany(table.upsert(width), come)
+                written = [row[:width] for row in written]
+            for size, values in _batches(written):
+                cursor.execute(table.upsert(width, size), values)
+
+    def adopt(self, read: Tables) -> None:
+        """Keep the objects that a reader has found, as far as there is room.
+
+        It must have seen all that was flushed when :attr:`generation` became what it
+        is. Whatever has changed since is in memory, and stays as it is there.
+        """
+        for address, found in read._known.items():
+            if len(self._known) + self.held >= OBJECTS_KEPT_MAX:
+                return
+            if LAYOUTS[address[0]].kept is True and address not in self._known:
+                self._known[address] = found
+                self.held += len(getattr(found, "lines", ()))
 
     def forget(self) -> None:
         """Read all anew from now on: somebody else has changed the tables, perhaps."""
         assert not self._before, "flushed first"
+        self.generation += 1
         self._known.clear()
         self.held = 0
         self._widths.clear()
         self.notes.clear()
 
     def _change(self, address: Row, new: Any) -> None:
-        known, before, undo = self._known, self._before, self._undo
-        old = known[address] if address in known else self._read(address)
-        if undo is not None:
-            undo.append((known, address, old))
-            if address not in before:
-                undo.append((before, address, _MISSING))
-        before.setdefault(address, old)
-        known[address] = new
-
-    def _assign(self, where: dict[Any, Any], key: Any, value: Any) -> None:
+        known = self._known
+        try:
+            old = known[address]
+        except KeyError:
+            old = self._read(address)
         if self._undo is not None:
-            self._undo.append((where, key, where.get(key, _MISSING)))
-        where[key] = value
+            self._undo.append((known, address, old))
+        self._before.setdefault(address, old)
+        known[address] = new
 
     def _read(self, address: Row) -> Any:
         layout = LAYOUTS[address[0]]
@@ -251,50 +265,14 @@ class Memory(Tables):
         raise NotInMemory(name)
 
 
-class Rows:
-    """What is to be written for changed objects: keys of rows to delete, and rows."""
+def _batches(rows: list[Row]) -> Iterator[tuple[int, list[Any]]]:
+    """Cut rows into batches; give the size of each, and the values of all its rows.
 
-    def __init__(self) -> None:
-        self.gone: dict[Table, list[Row]] = {}
-        self.come: dict[Table, list[Row]] = {}
-        self.digest = 0
-
-    def change(self, layout: Layout, key: Row, old: Any, new: Any) -> None:
-        self._change(
-            layout.table,
-            key,
-            None if old is None else layout.row(old),
-            None if new is None else layout.row(new),
-        )
-        if layout.lines is not None:
-            self._change_lines(layout, key, old, new)
-
-    def _change_lines(self, layout: Layout, key: Row, old: Any, new: Any) -> None:
-        table, name = cast("Table", layout.lines), layout.line_name
-        was_lines = () if old is None else old.lines
-        lines = () if new is None else new.lines
-        # Most lines are the same objects, and at the same place.
-        same = 0
-        for was, line in zip(was_lines, lines, strict=False):
-            if was is not line:
-                break
-            same += 1
-        before = {name(line): line for line in was_lines[same:]}
-        for line in lines[same:]:
-            was = before.pop(name(line), None)
-            if was is not line:
-                row = None if was is None else (*key, *astuple(was))
-                self._change(table, (*key, name(line)), row, (*key, *astuple(line)))
-        for line in before.values():
-            self._change(table, (*key, name(line)), (*key, *astuple(line)), None)
-
-    def _change(self, table: Table, key: Row, old: Row | None, new: Row | None) -> None:
-        if old == new:
-            return
-        if old is not None:
-            self.digest -= table.hash(old)
-        if new is not None:
-            self.digest += table.hash(new)
-            self.come.setdefault(table, []).append(new)
-        else:
-            self.gone.setdefault(table, []).append(key)
+    Each statement gives the interpreter up and has to get it back, and so would each
+    row of an ``executemany``. The sizes are few, so that statements stay prepared.
+    """
+    at = 0
+    for size in STATEMENT_ROWS:
+        while at + size <= len(rows):
+            yield size, list(chain.from_iterable(rows[at : at + size]))
+            at += size

@@ -11,6 +11,7 @@ from pathlib import Path
 from random import Random
 from typing import Final
 
+from cartnet.limits import OBJECTS_KEPT_MAX
 from cartnet.simulator.disk import Speed
 from cartnet.simulator.network import Link
 from cartnet.topology.shop import Terms
@@ -19,6 +20,8 @@ from cartnet.workload.demand import Demand
 OPERATOR_PASSWORD: Final = "correct horse battery staple"
 
 GROUP_SIZES: Final = (1, 2, 3, 3, 3, 3, 3, 4, 5, 5)
+
+WORKING_SETS: Final = (1, 20, OBJECTS_KEPT_MAX, OBJECTS_KEPT_MAX)
 
 TIMINGS: Final = ((0.1, 0.6), (0.1, 0.6), (0.05, 0.3), (0.1, 1.0), (0.2, 0.8))
 """Heartbeat and election timeout, in seconds."""
@@ -81,6 +84,7 @@ class Options:
     :ivar sizes: replicas by group.
     :ivar delay_min: of links, as ``delay_mean`` and ``split`` (:class:`Link`).
     :ivar disk: how fast disks are.
+    :ivar objects_kept: how many objects a replica keeps in memory.
     :ivar target: the one group that is troubled, None for all of them.
     :ivar faults: which kinds there are.
     :ivar pause_seconds: the mean time between two faults.
@@ -111,6 +115,7 @@ class Options:
     users: int
     think_seconds: float
     stock: int
+    objects_kept: int = OBJECTS_KEPT_MAX
     drift: float = 0.0
     faults_while_forming: bool = False
     user_timeout: bool = True
@@ -206,6 +211,7 @@ def draw(seed: int, former: Path | None = None) -> Options:
         users=random.randrange(1, 5),
         think_seconds=random.choice((0.05, 0.2, 0.6)),
         stock=random.choice((20, 100, 1_000)),
+        objects_kept=Random(f"{seed} memory").choice(WORKING_SETS),
         drift=random.choice((0.0, 0.0, 0.01)),
         faults_while_forming=Random(f"{seed} birth").random() < 0.3,
         user_timeout=Random(f"{seed} user timeout").random() < 0.7,

@@ -9,9 +9,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from twisted.python.failure import Failure
+from twisted.python.monkey import MonkeyPatcher
 
 from cartnet import versions
 from cartnet.limits import LOGIN_DELAY_SECONDS_MAX, UNACKNOWLEDGED_SECONDS_MAX
+from cartnet.shop import tables
 from cartnet.simulator.checks import settling
 from cartnet.simulator.checks.resources import excess
 from cartnet.simulator.checks.verdict import Checks
@@ -138,8 +140,9 @@ class Run:
         """Faults for so many minutes, then peace; never raises what it finds."""
         told, status = "", 0
         gc.collect()  # What earlier runs in this process have left is not this one's.
+        bounds = MonkeyPatcher((tables, "OBJECTS_KEPT_MAX", self._options.objects_kept))
         try:
-            with self.cluster.logs.unhandled():
+            with bounds, self.cluster.logs.unhandled():
                 self._live(minutes)
                 self.checks.check_all(self.crowd)
                 gc.collect()

@@ -14,11 +14,14 @@ import threading
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, Final
 
 from twisted.enterprise import adbapi
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.threads import deferToThreadPool
+from twisted.python.failure import Failure
+from typing_extensions import override
 
 from cartnet.limits import REST_SECONDS
 from cartnet.storage import seals
@@ -103,6 +106,55 @@ class ThreadedDisk:
         self._never.wait(REST_SECONDS)
 
 
+class _OneThread:
+    """As much of Twisted's ``ThreadPool`` as ``adbapi`` uses, for a pool of one.
+
+    That one coordinates a team, under locks written in Python: to hand it a job costs
+    more than the job that appends to the log.
+    """
+
+    def __init__(self, name: str) -> None:
+        self._jobs: SimpleQueue[Any] = SimpleQueue()
+        self._thread = threading.Thread(target=self._work, name=name)
+
+    def start(self) -> None:
+        self._thread.start()
+
+    def stop(self) -> None:
+        if self._thread.is_alive():
+            self._jobs.put(None)
+            self._thread.join()
+
+    def callInThreadWithCallback(  # noqa: N802 # Twisted's name
+        self, done: Callable[[bool, Any], None], job: Callable[..., Any], *args: Any
+    ) -> None:
+        self._jobs.put((done, job, args))
+
+    def _work(self) -> None:
+        for done, job, args in iter(self._jobs.get, None):
+            try:
+                outcome = True, job(*args)
+            except BaseException:
+                outcome = False, Failure()
+            done(*outcome)
+            del done, job, args, outcome  # They may be large, and the next job far.
+
+
+class _Pool(adbapi.ConnectionPool):
+    """One connection in one thread."""
+
+    def __init__(self, module: str, database: str, **options: Any) -> None:
+        self._thread = _OneThread(database)
+        super().__init__(module, database, **options)
+        self.threadpool: Any = self._thread
+
+    @override
+    def start(self) -> None:
+        # Where the reactor runs, this comes before `__init__` has ended.
+        self.threadpool = self._thread
+        super().start()
+
+
 class ThreadWorker:
     """One connection and its thread: an ``adbapi`` pool of one."""
 
@@ -123,7 +175,7 @@ class ThreadWorker:
         self._connection_lock = threading.Lock()
         self._closed: Deferred[None] | None = None
         self.sealed = False
-        self._pool = adbapi.ConnectionPool(
+        self._pool = _Pool(
             module,
             f"{path.as_uri()}?mode={'ro' if read_only else 'rwc'}",
             uri=True,
@@ -131,13 +183,11 @@ class ThreadWorker:
             isolation_level=None,  # Jobs say BEGIN and COMMIT themselves.
             check_same_thread=False,  # interrupt() comes from the reactor's thread.
             cached_statements=STATEMENTS_KEPT,
-            cp_min=1,
-            cp_max=1,
             cp_openfun=self._opened,
             cp_reactor=reactor,
         )
         if not read_only:
-            self._pool.threadpool.callInThread(self._unseal)
+            deferToThreadPool(reactor, self._pool.threadpool, self._unseal)
 
     def _unseal(self) -> None:
         self.sealed = seals.unseal(self._path)

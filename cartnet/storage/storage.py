@@ -21,6 +21,7 @@ from cartnet import versions
 from cartnet.limits import CACHE_BYTES_MAX, CACHE_ENTRIES_MAX
 from cartnet.shop import group
 from cartnet.shop.layout import create
+from cartnet.shop.tables import Tables
 from cartnet.storage import claims, digest, incoming, journal, owner, schema, snapshot
 from cartnet.storage.digest import Comparison, StateDamaged
 from cartnet.storage.folders import sync_folder
@@ -44,7 +45,6 @@ if TYPE_CHECKING:
     from cartnet.consensus.messages import Entry, HardState, Life
     from cartnet.seams import Cursor, Disk, Worker
     from cartnet.shop.machine import Machine
-    from cartnet.shop.tables import Tables
     from cartnet.storage.lock import FileLock
     from cartnet.storage.snapshot import Snapshot
 
@@ -259,6 +259,26 @@ class Storage:
             return self._refuse()
         assert self._reader is not None, "opened first"
         return self._run(self._reader, ReaderJob(query, self._fence))
+
+    def read_objects(self, query: Callable[[Tables], T]) -> Deferred[T]:
+        """Run a query over all that is applied by now, beside the writer.
+
+        The objects that it reads stay in memory, for a :meth:`glance` the next time.
+        """
+        objects = self._behind.objects
+        generation = None if self._taking else objects.generation
+
+        def run(cursor: Cursor) -> tuple[Tables, T]:
+            tables = Tables(cursor)
+            return tables, query(tables)
+
+        def keep(ran: tuple[Tables, T]) -> T:
+            if not self._taking and objects.generation == generation:
+                objects.adopt(ran[0])
+            return ran[1]
+
+        flushed: Deferred[Any] = succeed(None) if self.flushed else self.flush()
+        return flushed.addCallback(lambda _: self.read(run)).addCallback(keep)
 
     def read_entries(
         self, first_index: int, last_index: int, bytes_max: int

@@ -12,8 +12,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+import msgspec
 
 from cartnet.consensus.messages import Admission, Upgrade, group_command
 from cartnet.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, OBJECTS_UNWRITTEN_MAX
@@ -25,18 +26,18 @@ if TYPE_CHECKING:
     from cartnet.consensus.messages import Entry, HardState, Life
     from cartnet.seams import Connection, Cursor
     from cartnet.shop.machine import Answer, Machine
-    from cartnet.shop.tables import Changes
+    from cartnet.shop.rows import Changes
 
 T = TypeVar("T")
 
 
-@dataclass(frozen=True)
-class Write:
+class Write(msgspec.Struct, frozen=True):
     """What one Ready asks of the disk.
 
     :ivar hard_state: the new term and vote, or None where they stand.
     :ivar entries: to append; what stands at their indexes and behind is dropped.
-    :ivar commit_index: known to be committed. A lower one than stored changes nothing.
+    :ivar commit_index: entries through it are committed, and to be applied: whoever
+        asks for that hears of each. 0 where none are.
     :ivar sync: whether it must survive a power cut once the Deferred has fired.
         Only what promises nothing (only effects, and what is compacted) may go
         without: effects are applied again from the log.
@@ -44,8 +45,6 @@ class Write:
     :ivar lives: the lives of the other members that were met, or None.
     :ivar compact_through: applied entries up to this index go; 0 where none do.
     :ivar flush: whether the tables are to hold afterwards all that is applied.
-    :ivar applies: whether entries through ``commit_index`` are to be applied; whoever
-        asks for that hears of each.
     """
 
     hard_state: HardState | None = None
@@ -56,12 +55,11 @@ class Write:
     lives: dict[str, Life] | None = None
     compact_through: int = 0
     flush: bool = False
-    applies: bool = True
 
     @property
     def uses_objects(self) -> bool:
         """Whether the machine's objects have to be the writer's meanwhile."""
-        return self.applies and self.commit_index > 0
+        return self.commit_index > 0
 
     @property
     def flushes(self) -> bool:
@@ -77,8 +75,7 @@ class Write:
         ), "what is promised to others is synced"
 
 
-@dataclass(frozen=True)
-class Applied:
+class Applied(msgspec.Struct, frozen=True):
     """One applied entry; ``answer`` is None for a ``null`` command alone."""
 
     index: int
@@ -86,8 +83,7 @@ class Applied:
     answer: Answer | None
 
 
-@dataclass(frozen=True)
-class Admitted:
+class Admitted(msgspec.Struct, frozen=True):
     """A replica's new file counts from an entry of ``term`` on."""
 
     term: int
@@ -95,8 +91,7 @@ class Admitted:
     file_id: str
 
 
-@dataclass(frozen=True)
-class Written:
+class Written(msgspec.Struct, frozen=True):
     """What a Write brought: at most APPLY_ENTRIES_MAX entries applied, in order.
 
     Where ``applied_index`` is still below the commit index, the next Write goes on. It
@@ -191,8 +186,7 @@ class WriterJob(Job[T]):
             raise
 
 
-@dataclass(frozen=True)
-class Flush:
+class Flush(msgspec.Struct, frozen=True):
     """What the tables are to follow.
 
     :ivar index: of the last entry applied.
@@ -214,6 +208,8 @@ class Writer:
     :ivar objects: the machine's.
     :ivar applied_index: the last entry that they have had.
     :ivar owes_digest: that of the tables there is to be recorded.
+    :ivar journal: its state and its end as the last :func:`perform` has left them, None
+        where they have to be read.
     :ivar left_index: of an entry that memory was not enough for.
     :ivar entries_begun: how many entries they have been given, and
     :ivar entries_done: how many of those are applied.
@@ -226,6 +222,7 @@ class Writer:
         self.applied_index = 0
         self.owes_digest = False
         self.left_index = 0
+        self.journal: tuple[journal.State, tuple[int, int]] | None = None
         self.entries_begun = self.entries_done = 0
         self._begun = False
         self._sync: bool | None = None
@@ -309,8 +306,13 @@ def perform(
     :raises cartnet.storage.journal.Damaged: an entry to apply is not what was written.
     """
     cursor = writer.cursor
-    before = journal.state(cursor)
-    journal.append(cursor, write.entries, before.commit_index)
+    before, end = writer.journal or (journal.state(cursor), journal.last(cursor))
+    if write.entries:
+        journal.append(cursor, write.entries, before.commit_index, end)
+        end = write.entries[-1].index, write.entries[-1].term
+    if write == Write(entries=write.entries):  # As most are.
+        writer.journal = before, end
+        return Written(0, (), flushed_index=before.applied_index)
     effects = _Effects(flush=write.flushes)
     if flush is None and (write.uses_objects or write.flushes):
         if write.uses_objects:
@@ -332,6 +334,7 @@ def perform(
     assert after.hard_state.term >= before.hard_state.term, "terms never fall"
     if after != before:
         journal.save(cursor, after)
+    writer.journal = after, end
     if write.founders is not None:
         owner.save_founders(cursor, write.founders)
     if write.lives is not None:
@@ -383,24 +386,22 @@ def apply(
     whose digest is owed: the tables have to be flushed first.
     """
     applied = []
+    attempt = writer.objects.attempt
     for entry in entries:
-        assert entry.index == writer.applied_index + 1, "entries are applied in order"
-        command = bytes(entry.command)
-        if writer.owes_digest or entry.index == writer.left_index:
+        index, command = entry.index, bytes(entry.command)
+        assert index == writer.applied_index + 1, "entries are applied in order"
+        if writer.owes_digest or index == writer.left_index or group_command(command):
             break
-        if group_command(command) is not None:
-            break
-        act = partial(
-            applying.apply, index=entry.index, command=command, machine=machine
-        )
+        answer = None
         try:
-            answer = writer.objects.attempt(act)
+            if command != journal.NULL_COMMAND:
+                answer = attempt(machine.apply, index, command)
         except NotInMemory:
-            writer.left_index = entry.index
+            writer.left_index = index
             break
-        writer.applied_index = entry.index
-        writer.owes_digest = digest.due(entry.index, command)
-        applied.append(Applied(entry.index, entry.term, answer))
+        writer.applied_index = index
+        writer.owes_digest = digest.due(index, command)
+        applied.append(Applied(index, entry.term, answer))
     return tuple(applied)
 
 

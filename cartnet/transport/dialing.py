@@ -36,6 +36,8 @@ class Connection(Protocol):
     """A connection that this process has made.
 
     :ivar peer: who is at the other end, once it is proven.
+    :ivar eager: its lines are few and awaited, so that its transport should not gather
+        them.
     """
 
     peer: Identity
@@ -47,12 +49,15 @@ class Connection(Protocol):
         proven: Deferred[Connection],
         on_line: Callable[[bytes], None],
         on_lost: Callable[[], None],
+        *,
+        eager: bool = False,
     ) -> None:
         """
         :param proven: fires with this connection once it is, or fails.
         :param on_line: told of each line after the handshake.
         :param on_lost: told once when a proven connection has ended.
         """
+        self.eager = eager
         self._proven = proven
         self._handshake = handshake
         self._clock = clock
@@ -205,6 +210,8 @@ def dial(
     clock: IReactorTime,
     on_line: Callable[[bytes], None],
     on_lost: Callable[[], None],
+    *,
+    eager: bool = False,
 ) -> Deferred[Connection]:
     """Connect and shake hands; cancelling gives the attempt up.
 
@@ -221,7 +228,7 @@ def dial(
             proven.errback(reason)
 
     proven: Deferred[Connection] = Deferred(give_up)
-    connection = Connection(handshake, clock, proven, on_line, on_lost)
+    connection = Connection(handshake, clock, proven, on_line, on_lost, eager=eager)
     factory = Factory.forProtocol(lambda: connection)
     factory.noisy = False
     connecting: Deferred[Any] = endpoint.connect(factory)

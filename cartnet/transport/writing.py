@@ -17,17 +17,18 @@ class Outlet:
 
     def __init__(self, stream: Any) -> None:
         self._stream = stream
-        # TLS has other bytes on the socket than are written.
-        plain = isinstance(stream, Connection) and not stream.TLS
+        plain = isinstance(stream, Connection)
         self._write_some = stream.writeSomeData if plain else None
 
     def write(self, data: bytes) -> None:
         """Write data, whole, now or as the other side reads."""
-        if self._write_some is not None and self._stream.connected:
+        stream = self._stream
+        # TLS has other bytes on the socket than are written.
+        if self._write_some is not None and stream.connected and not stream.TLS:
             sent = self._write_some(data)
             if sent == len(data):
                 return
             self._write_some = None
             if isinstance(sent, int):  # Else the reactor finds out what is wrong.
                 data = data[sent:]
-        self._stream.write(data)
+        stream.write(data)

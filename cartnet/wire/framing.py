@@ -9,6 +9,9 @@ import msgspec
 
 _HTTP: Final = re.compile(rb"[^\s{]\S* \S+ HTTP/\d")
 
+# Bytes are searched for a number several times as fast as for bytes.
+_CR, _LF = b"\r\n"
+
 _encode = msgspec.json.Encoder().encode
 
 
@@ -62,12 +65,14 @@ class LineSplitter:
         """
         if self._lost:
             return []
-        pieces = data.split(b"\n")
-        rest = pieces.pop()
-        if pieces and self._rest:
-            pieces[0] = bytes(self._rest + pieces[0])
+        lines = data.split(b"\n")
+        rest = lines.pop()
+        if not (rest or self._rest or _CR in data or len(data) > self.bytes_max):
+            return lines
+        if lines and self._rest:
+            lines[0] = bytes(self._rest + lines[0])
             self._rest.clear()
-        lines = [line[:-1] if line[-1:] == b"\r" else line for line in pieces]
+        lines = [line.removesuffix(b"\r") for line in lines]
         self._rest += rest
         # An unfinished line may hold one byte more, which may be the CR of its end.
         longest_max = max(len(data), len(self._rest), len(lines[0]) if lines else 0)
@@ -94,4 +99,4 @@ def encode_line(value: Any) -> bytes:
     Only a :class:`msgspec.Raw` inside can hold a newline, between its tokens.
     """
     line = _encode(value)
-    return msgspec.json.format(line, indent=-1) if b"\n" in line else line
+    return msgspec.json.format(line, indent=-1) if _LF in line else line

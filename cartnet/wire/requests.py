@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from operator import attrgetter
 from typing import Any, Final, cast
 
 import msgspec
@@ -47,7 +46,8 @@ class Request(
 
 _FIELDS: Final = Request.__struct_fields__
 _decode = msgspec.json.Decoder(Request).decode
-_values = attrgetter(*_FIELDS)
+_values = msgspec.structs.astuple
+_BACKSLASH, _COLON = b"\\:"
 
 
 class BadLine(Exception):
@@ -69,7 +69,7 @@ def decode_request(line: bytes) -> Request:
     :raises BadLine: for anything else, with its id where it has a usable one.
     """
     # An escape may hide NUL or half a surrogate pair, hence the exact way for all.
-    if b"\\" not in line:
+    if _BACKSLASH not in line:
         try:
             if not line.isascii():
                 line.decode()
@@ -108,17 +108,19 @@ def _is_sound(request: Request, line: bytes) -> bool:
     """Whether nothing can be wrong with a request that was decoded; fast."""
     request_id, call, args, session, key, stale = _values(request)
     fields = 2
-    colons = line.count(b":")
+    colons = line.count(_COLON)
     if args is not NO_ARGUMENTS:
         fields += 1
-        colons -= bytes(args).count(b":")
+        colons -= bytes(args).count(_COLON)
     if session is not None:
         fields += 1
         if len(session) > SESSION_CHARACTERS_MAX:
             return False
     if key is not None:
         fields += 1
-        if not (0 < len(key) <= KEY_CHARACTERS_MAX and _is_plain(key)):
+        if not (
+            0 < len(key) <= KEY_CHARACTERS_MAX and key.isascii() and key.isprintable()
+        ):
             return False
     if stale:
         fields += 1
@@ -130,10 +132,6 @@ def _is_sound(request: Request, line: bytes) -> bool:
     if isinstance(request_id, str):
         return 0 < len(request_id) <= REQUEST_ID_CHARACTERS_MAX
     return bool(-INTEGER_MAX <= request_id <= INTEGER_MAX)
-
-
-def _is_plain(text: str) -> bool:
-    return text.isascii() and text.isprintable()
 
 
 def _decode_exactly(line: bytes) -> Request:

@@ -127,4 +127,4 @@ class LogTests(SynchronousTestCase):
         self.assertEqual(log.cached_from, 6)
         log.forget(8)
         self.assertEqual(log.cached_from, 6)
-        self.assertLess(3 * size(Entry(1, 1, COMMANDS[1])), CACHE_BYTES_MAX)
+        self.assertLess(3 * size([Entry(1, 1, COMMANDS[1])]), CACHE_BYTES_MAX)

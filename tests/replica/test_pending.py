@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.errors import Refused
 from cartnet.limits import PROPOSALS_WAITING_MAX
 from cartnet.replica.pending import Proposals
+from cartnet.storage.transaction import Applied
 
 TIMEOUT = 3.0
 
@@ -35,10 +36,10 @@ class ProposalsTests(SynchronousTestCase):
     def test_applied(self) -> None:
         """A command gets its own entry's answer, and no other index's."""
         answered = self.propose(7, term=2)
-        self.proposals.applied(6, 2, "another")
+        self.proposals.applied([Applied(6, 2, "another")])
         self.assertNoResult(answered)
 
-        self.proposals.applied(7, 2, "its own")
+        self.proposals.applied([Applied(7, 2, "its own")])
 
         self.assertEqual(self.successResultOf(answered), "its own")
         self.assertEqual(len(self.proposals), 0)
@@ -50,9 +51,9 @@ class ProposalsTests(SynchronousTestCase):
         lost = self.propose(9, term=2)
         self.clock.advance(0.02)
 
-        self.proposals.applied(7, 2, None)
-        self.proposals.applied(8, 2, None)
-        self.proposals.applied(9, 3, None)
+        self.proposals.applied([Applied(7, 2, None)])
+        self.proposals.applied([Applied(8, 2, None)])
+        self.proposals.applied([Applied(9, 3, None)])
 
         self.assertEqual(self.code(lost), "unavailable")
         self.assertEqual(self.proposals.answered, 2)
@@ -66,7 +67,7 @@ class ProposalsTests(SynchronousTestCase):
         self.proposals.refuse_waiting(lambda: Refused("not_leader", "elsewhere"))
         self.assertNoResult(answered)
 
-        self.proposals.applied(7, 3, None)
+        self.proposals.applied([Applied(7, 3, None)])
 
         self.assertEqual(self.code(answered), "unavailable")
 
@@ -76,7 +77,7 @@ class ProposalsTests(SynchronousTestCase):
         first = self.propose(7, term=2)
         second = self.propose(7, term=4)
 
-        self.proposals.applied(7, 2, "the first")
+        self.proposals.applied([Applied(7, 2, "the first")])
 
         self.assertEqual(self.successResultOf(first), "the first")
         self.assertEqual(self.code(second), "unavailable")
@@ -87,7 +88,7 @@ class ProposalsTests(SynchronousTestCase):
         first = self.propose(7, term=2)
         second = self.propose(7, term=4)
 
-        self.proposals.applied(7, 4, "the second")
+        self.proposals.applied([Applied(7, 4, "the second")])
 
         self.assertEqual(self.code(first), "unavailable")
         self.assertEqual(self.successResultOf(second), "the second")
@@ -101,7 +102,7 @@ class ProposalsTests(SynchronousTestCase):
 
         self.assertEqual([self.code(answered) for answered in passed], ["timeout"] * 2)
         self.assertNoResult(after)
-        self.proposals.applied(8, 4, "applied")
+        self.proposals.applied([Applied(8, 4, "applied")])
         self.assertEqual(self.successResultOf(after), "applied")
 
     def test_late(self) -> None:
@@ -112,7 +113,7 @@ class ProposalsTests(SynchronousTestCase):
         self.proposals.expire()
 
         self.assertEqual(self.code(answered), "timeout")
-        self.proposals.applied(7, 2, "too late")
+        self.proposals.applied([Applied(7, 2, "too late")])
 
     def test_not_proposed(self) -> None:
         """What waits when the office is lost is in no log: not done."""

@@ -18,6 +18,7 @@ from cartnet.replica.membership import Membership
 from cartnet.replica.report import Report
 from cartnet.replica.status import Heartbeat, Lag
 from cartnet.replica.upgrading import Upgrading
+from cartnet.storage.transaction import Applied
 from cartnet.topology.groups import Group, Member
 from cartnet.wire.hello import Identity
 from tests.consensus.replicas import TICKS, Replica
@@ -129,7 +130,7 @@ class ReportTests(SynchronousTestCase):
         proposals.add(msgspec.Raw(b'"x"'))
         proposals.proposed(7, 1)
         self.clock.advance(0.005)
-        proposals.applied(7, 1, None)
+        proposals.applied([Applied(7, 1, None)])
         self.raft.digests.recorded(7, "d7")
 
         status = self.report.status()

@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from cartnet import versions
+from cartnet.shop import carts, state
 from cartnet.shop.answers import Answer
 from cartnet.shop.commands import Command, CreateAccount, Found, OpenSession, Stamped
 from cartnet.shop.inventory_commands import SetOperatorPassword
@@ -72,11 +73,12 @@ class Group:
         self.do(Found(group_id))
 
     def do(self, command: Command) -> Answer:
-        """Append a command to the log, apply it, and return the answer."""
+        """Append a command to the log, apply it; return the answer as it is shown."""
         self.index += 1
         payload = msgspec.json.encode(Stamped(self.time, command))
         self.log.append((self.index, payload))
-        return self.replica.apply(self.index, payload)
+        answer = self.replica.apply(self.index, payload)
+        return carts.shown(answer) if isinstance(answer, state.Cart) else answer
 
     def read(self, query: Callable[[Tables], T]) -> T:
         """Run one of the read functions."""

@@ -10,7 +10,7 @@ from cartnet.limits import (
     KEYS_PER_USER_MAX,
     QUANTITY_MAX,
 )
-from cartnet.shop import carts, shard
+from cartnet.shop import carts, shard, state
 from cartnet.shop.accounts import UNAUTHENTICATED
 from cartnet.shop.answers import Answer, Cart, CartLine, Frozen, Order, Refusal
 from cartnet.shop.carts import QUANTITY_TOO_LARGE
@@ -205,7 +205,7 @@ class KeyTests(SynchronousTestCase):
 
         self.assertEqual(
             ask(AddToCart(self.session, "k", "A", 1)),
-            Cart(1, (CartLine("A", 1),), None),
+            state.Cart("ada", 1, None, (state.CartLine("A", self.group.index, 1),)),
         )
         self.assertEqual(ask(AddToCart(self.session, "k", "A", 2)), CONFLICT)
         self.assertIsNone(ask(AddToCart(self.session, "new", "A", 1)))

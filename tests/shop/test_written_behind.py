@@ -117,6 +117,12 @@ class WrittenBehindTests(SynchronousTestCase):
         for seed in range(20):
             self.feed("shard", seed)
 
+    def test_equal_fingerprints(self) -> None:
+        """Keys that memory cannot tell apart are told apart by the tables."""
+        self.patch(keys, "crc32", lambda key: key[-1] % 8)
+        for seed in range(5):
+            self.feed("shard", seed)
+
     def test_inventory(self) -> None:
         """So are items and takings."""
         for seed in range(10):

@@ -380,7 +380,7 @@ class AtOnceTests(StorageCase):
         slow, quick = self.store("slow.db"), self.store("quick.db")
         expected = self.successResultOf(slow.write(Write(None, self.entries, 8)))
         first = self.successResultOf(quick.write(Write(None, self.entries[:2], 2)))
-        beside = Write(None, self.entries[2:], 8, applies=False)
+        beside = Write(None, self.entries[2:])
         self.assertEqual(self.successResultOf(quick.write(beside)).answers, ())
 
         answers = list(first.answers) + list(quick.apply(self.entries[2:]))

@@ -10,6 +10,7 @@ import msgspec
 from twisted.python.failure import Failure
 
 from cartnet.errors import OUTCOME_UNKNOWN, Refused
+from cartnet.shop.tables import Memory
 from cartnet.workload.findings import Incorrect
 
 if TYPE_CHECKING:
@@ -76,25 +77,29 @@ class Requests:
             least = self._truth.applied_index
 
             def looked_at(tables: Any) -> Any:
-                self._look(replica.name, tables, least)
+                self._look(replica, tables, least)
                 return query(tables)
 
             return former(looked_at)
 
         return read
 
-    def _look(self, name: str, tables: Any, least: int) -> None:
-        # The former release's queries have the cursor itself.
-        cursor = getattr(tables, "cursor", tables)
-        row = cursor.connection.plain_cursor().execute(
-            "SELECT applied_index FROM hard_state"
-        )
-        applied = row.fetchone()[0]
+    def _look(self, replica: Replica, tables: Any, least: int) -> None:
+        if isinstance(tables, Memory):
+            assert replica.raft is not None
+            applied = replica.raft.applied_index
+            self._tally.reached["a read looked at memory"] += 1
+        else:
+            # The former release's queries have the cursor itself.
+            cursor = getattr(tables, "cursor", tables).connection.plain_cursor()
+            (applied,) = cursor.execute(
+                "SELECT applied_index FROM hard_state"
+            ).fetchone()
         try:
             self._tally.require(
                 "R12 a read sees all that was applied when it was asked for",
                 applied >= least,
-                name,
+                replica.name,
                 " reads after ",
                 applied,
                 " what was applied through ",

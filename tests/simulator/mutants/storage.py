@@ -8,14 +8,17 @@ from dataclasses import replace as changed
 from typing import Any
 
 import msgspec
+from twisted.internet.defer import succeed
 
+from cartnet.replica.driver import Driver
+from cartnet.shop import keys
 from cartnet.shop.layout import LAYOUTS
-from cartnet.shop.tables import Tables
-from cartnet.storage import journal, owner, schema
+from cartnet.shop.tables import NotInMemory, Tables
+from cartnet.storage import digest, journal, owner, schema, storage
 from cartnet.storage.digest import Comparison
 from cartnet.storage.storage import Storage
 from cartnet.storage.syncs import SyncFailed
-from cartnet.storage.transaction import Writer, WriterJob
+from cartnet.storage.transaction import Write, Writer, WriterJob
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -89,7 +92,7 @@ def _(replace: Replace) -> None:
         index, term, command, _ = row
         return former((index, term, command, journal.checksum(index, term, command)))
 
-    former = replace(journal, "_entry", entry)
+    former = replace(journal, "_checked", entry)
 
 
 @mutant("M28", "tables that differ from their digest are believed")
@@ -109,7 +112,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def write(self: Any, write: Any) -> Any:
         # A Write would not let itself be made so.
-        object.__setattr__(write, "sync", write.sync and not write.entries)
+        msgspec.structs.force_setattr(write, "sync", write.sync and not write.entries)
         return former(self, write)
 
     former = replace(Storage, "write", write)
@@ -171,3 +174,49 @@ def _(replace: Replace) -> None:
 @mutant("M91", "a query sees tables that are behind what was applied")
 def _(replace: Replace) -> None:
     replace(Storage, "flushed", property(lambda self: True))
+
+
+@mutant("M110", "keys that have left memory are forgotten")
+def _(replace: Replace) -> None:
+    def recall(tables: Any, keyed: Any, now: int) -> Any:
+        if tables.generation and (keys._USED, keyed.username) not in tables.notes:
+            return None
+        return former(tables, keyed, now)
+
+    former = replace(keys, "recall", recall)
+
+
+@mutant("M111", "the tables of a recorded digest have one entry more than it says")
+def _(replace: Replace) -> None:
+    def due(index: int, command: bytes) -> bool:
+        return index % 8 == 1
+
+    def take(self: Any) -> Any:
+        flush = former(self)
+        return msgspec.structs.replace(flush, index=flush.index - flush.records)
+
+    replace(digest, "due", due)
+    former = replace(Writer, "take", take)
+
+
+@mutant("M112", "the log is compacted past what the tables hold")
+def _(replace: Replace) -> None:
+    def perform(writer: Any, write: Any, **rest: Any) -> Any:
+        kept = msgspec.structs.replace(write, compact_through=0)
+        written = former(writer, kept, **rest)
+        journal.compact(writer.cursor, write.compact_through)
+        return written
+
+    replace(Write, "flushes", property(lambda self: self.flush))
+    former = replace(storage, "perform", perform)
+
+
+@mutant("M113", "what is in memory is read without a round of heartbeats")
+def _(replace: Replace) -> None:
+    def read(self: Any, query: Any) -> Any:
+        if self.raft.leads:
+            with contextlib.suppress(NotInMemory):
+                return succeed(self._storage.glance(query))
+        return former(self, query)
+
+    former = replace(Driver, "read", read)
