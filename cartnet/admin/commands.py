@@ -14,7 +14,7 @@ from cartnet.limits import STOCK_MAX
 from cartnet.wire.shown import one_line
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Awaitable, Sequence
 
     from cartnet.replica.gate import Fault
     from cartnet.replica.status import Status
@@ -95,9 +95,9 @@ class Inventory(msgspec.Struct, frozen=True):
 
 
 class InventoryCalls(Protocol):
-    async def call(
+    def call(
         self, call: str, args: dict[str, Any], /, *, resend: bool
-    ) -> msgspec.Raw:
+    ) -> Awaitable[msgspec.Raw]:
         """Ask the inventory's leader."""
 
 

@@ -91,7 +91,7 @@ class DirectoryCalls:
         """Do one request; fail with :class:`~cartnet.errors.Refused`."""
         if request.call in self._internal:
             return self._answering.answer(request, caller)
-        return Deferred.fromCoroutine(self._router.call(request, caller))
+        return self._router.call(request, caller)
 
     def led(self) -> None:
         """See that the group has an id."""

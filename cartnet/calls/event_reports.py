@@ -76,7 +76,7 @@ class EventReports:
                 asked = self._inventory.call(
                     "place_events", {"group_id": known, "events": events}, resend=True
                 )
-                await self._timely(Deferred.fromCoroutine(asked))
+                await self._timely(asked)
                 self._reported = events
         except Refused:
             self._rounds.due = True

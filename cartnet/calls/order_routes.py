@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-from twisted.internet.defer import Deferred, FirstError, gatherResults
+from twisted.internet.defer import FirstError, gatherResults
 
 from cartnet.calls.guarded import Guarded
 from cartnet.calls.order_feed import OrderFeed, Subscription
@@ -150,9 +150,7 @@ class OrderRoutes:
         if "user" in wanted:
             wanted["user"] = _folded(wanted["user"])
         asking = [
-            Deferred.fromCoroutine(
-                shard.call("find_orders", wanted, resend=True, deadline=asked.deadline)
-            )
+            shard.call("find_orders", wanted, resend=True, deadline=asked.deadline)
             for shard in self._routing.shards.values()
         ]
         try:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.calls import offers
+from cartnet.shop.answers import Cart
 from cartnet.shop.takings import shipping_of
 
 if TYPE_CHECKING:
@@ -16,19 +17,8 @@ if TYPE_CHECKING:
     from cartnet.topology.shop import Terms
 
 
-class BareLine(msgspec.Struct):
-    item: str
-    quantity: int
-
-
-class BareCart(msgspec.Struct):
-    """What a shard answers."""
-
-    version: int
-    items: list[BareLine]
-    pending: str | None
+class _Answered(Cart, frozen=True):
     stale: bool = False
-    checkout_takes: tuple[str, ...] = ()
 
 
 class PricedLine(msgspec.Struct):
@@ -55,7 +45,7 @@ class PricedCart(msgspec.Struct, omit_defaults=True):
     shipping: int | None = None
 
 
-_CART = msgspec.json.Decoder(BareCart)
+_CART = msgspec.json.Decoder(_Answered)
 
 
 def priced(
@@ -79,8 +69,9 @@ def priced(
     if lines:
         shipping = shipping_of(total, terms.shipping, terms.shipping_free_from)
         total += shipping or 0
-    offered = offers.of_checkout(version)
-    takes = tuple(name for name in cart.checkout_takes if name in offered)
+    takes, offered = cart.checkout_takes, offers.of_checkout(version)
+    if takes != offered:
+        takes = tuple([name for name in takes if name in offered])
     return PricedCart(
         cart.version, lines, total, cart.pending, cart.stale, takes, shipping
     )

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet import versions
 from cartnet.calls.account_routes import AccountRoutes
@@ -21,10 +22,11 @@ from cartnet.calls.shop_info import info_of
 from cartnet.calls.staff_routes import StaffRoutes
 from cartnet.errors import Refused
 from cartnet.topology.shop import Shop
-from cartnet.wire.definitions import decode_arguments
+from cartnet.wire.definitions import CALLS
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
+    from twisted.python.failure import Failure
 
     from cartnet.calls.catalogue import Catalogue
     from cartnet.calls.homes import Located
@@ -77,26 +79,27 @@ class Router:
             **self._items.methods,
             **OrderRoutes(routing, ids, rights, self._feed, seams.clock, log).methods,
             **StaffRoutes(routing, rights, accounts, seams).methods,
-            "add_to_cart": self._add,
-            "set_quantity": self._set,
-            "merge_cart": self._merge,
+            "add_to_cart": self._put,
+            "set_quantity": self._put,
+            "merge_cart": self._put,
             "get_cart": self._cart,
             "remove_from_cart": self._cart,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
         }
 
-    async def call(self, request: Request, caller: Caller) -> object:
-        """Do one request.
-
-        :raises Refused: with one of the codes of ``docs/protocol.md``.
-        """
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        """Do one request; fail with one of the codes of ``docs/protocol.md``."""
         method = self._methods.get(request.call)
         if method is None:
-            raise Refused("bad_request", f"there is no call {request.call!r}")
-        args = decode_arguments(request.call, request.args, trusted=False)
+            return fail(Refused("bad_request", f"there is no call {request.call!r}"))
         deadline = self._clock.seconds() + self._request_timeout
-        return await method(Asked(request, caller, args, deadline))
+        try:
+            args = CALLS[request.call].decode(bytes(request.args), trusted=False)
+            answer: Any = method(Asked(request, caller, args, deadline))
+        except Exception:
+            return fail()
+        return ensureDeferred(answer)
 
     def stop(self) -> None:
         """End the watches; the clients and the catalogue are their makers' affair."""
@@ -109,46 +112,37 @@ class Router:
 
     # --- Carts and orders --------------------------------------------------------
 
-    async def _cart(self, asked: Asked) -> PricedCart:
-        shard = self.shard_of(asked.request)
-        write = asked.request.call != "get_cart"
-        return self.priced(await self._routing.forward(asked, shard, write=write))
+    def _cart(self, asked: Asked, args: Any = None) -> Deferred[PricedCart]:
+        shard = self._routing.shard_of(asked.request)
+        write = not CALLS[asked.request.call].reads
+        answer = self._routing.forward(asked, shard, args, write=write)
+        return answer.addCallback(self.priced)
 
     def priced(self, cart: msgspec.Raw) -> PricedCart:
         """Show a shard's cart as its user is to see it."""
         items = self._catalogue.items
         return priced(cart, items, self._shop.terms, self._version())
 
-    async def _add(self, asked: Asked) -> PricedCart:
-        shard = self.shard_of(asked.request)
-        args: Any = asked.request.args
-        item, quantity = asked.args.item, asked.args.quantity
-        if not self._catalogue.known(item):
-            # It may be new: the shard asks the inventory, unless the key tells.
-            args = {"item": item, "quantity": quantity, "unchecked": True}
-        return self.priced(await self._routing.forward(asked, shard, args, write=True))
+    def _put(self, asked: Asked) -> Deferred[PricedCart]:
+        """Put items into a cart: those of a list, or the one that is named."""
+        for line in getattr(asked.args, "items", (asked.args,)):
+            if line.quantity and not self._catalogue.known(line.item):
+                # It may be new: the shard asks the inventory, unless the key tells.
+                unchecked = msgspec.structs.replace(asked.args, unchecked=True)
+                return self._cart(asked, unchecked)
+        return self._cart(asked)
 
-    async def _set(self, asked: Asked) -> PricedCart:
-        if asked.args.quantity == 0:
-            return await self._cart(asked)
-        return await self._add(asked)
+    def _checkout(self, asked: Asked) -> Deferred[msgspec.Raw]:
+        shard = self._routing.shard_of(asked.request)
+        answer = self._routing.forward(asked, shard, write=True)
+        return answer.addErrback(self._with_prices)
 
-    async def _merge(self, asked: Asked) -> PricedCart:
-        shard = self.shard_of(asked.request)
-        args = msgspec.to_builtins(asked.args)
-        if not all(self._catalogue.known(each.item) for each in asked.args.items):
-            args["unchecked"] = True
-        return self.priced(await self._routing.forward(asked, shard, args, write=True))
-
-    async def _checkout(self, asked: Asked) -> object:
-        shard = self.shard_of(asked.request)
-        try:
-            return await self._routing.forward(asked, shard, write=True)
-        except Refused as refused:
-            if (cart := refused.details.get("cart")) is not None:
-                bare = msgspec.Raw(msgspec.json.encode(cart))
-                refused.details["cart"] = msgspec.to_builtins(self.priced(bare))
-            raise
+    def _with_prices(self, failure: Failure) -> Failure:
+        refused = failure.value
+        if isinstance(refused, Refused) and (cart := refused.details.get("cart")):
+            bare = msgspec.Raw(msgspec.json.encode(cart))
+            refused.details["cart"] = msgspec.to_builtins(self.priced(bare))
+        return failure
 
     async def _get_shop(self, asked: Asked) -> object:
         return info_of(self._shop, self._mail)

@@ -10,6 +10,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     import msgspec
+    from twisted.internet.defer import Deferred
 
     from cartnet.calls.answering import Asked
     from cartnet.client.port import Client
@@ -63,14 +64,14 @@ class Routing:
             raise Refused("forbidden", "the operator has no cart and no orders")
         return group
 
-    async def forward(
+    def forward(
         self, asked: Asked, group: Client, args: Any = None, *, write: bool = False
-    ) -> msgspec.Raw:
+    ) -> Deferred[msgspec.Raw]:
         """Have a group do the request itself, as often as it takes to be sure."""
         request = asked.request
         # A write without a key gets one, so that it can be sent again (S6).
         key = (request.key or self.new_key()) if write else None
-        return await group.call(
+        return group.call(
             request.call,
             request.args if args is None else args,
             session=request.session,

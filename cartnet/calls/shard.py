@@ -413,10 +413,8 @@ class ShardCalls:
         self, asked: Asked, item: str, late: Callable[[], Refused]
     ) -> msgspec.Raw:
         """Have the inventory's leader look an item up; ``late()`` where it does not."""
-        reached = Deferred.fromCoroutine(
-            self._inventory.call(
-                "find_item", {"item": item}, resend=True, deadline=asked.deadline
-            )
+        reached = self._inventory.call(
+            "find_item", {"item": item}, resend=True, deadline=asked.deadline
         )
         try:
             return await self._answering.until(asked.deadline, reached, late)

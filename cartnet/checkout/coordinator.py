@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar, assert_never
+from typing import TYPE_CHECKING, Any, Final, Protocol, assert_never
 
 import msgspec
 from twisted.internet.defer import (
@@ -42,23 +42,21 @@ if TYPE_CHECKING:
     from cartnet.shop.tables import Tables
     from cartnet.topology.shop import Terms
 
-T = TypeVar("T")
-
 
 class InventoryClient(Protocol):
     """As much of the inventory's client as checkouts use."""
 
-    async def call(
+    def call(
         self,
         call: str,
         args: dict[str, Any],
         *,
         resend: bool,
         deadline: float | None = None,
-    ) -> msgspec.Raw:
+    ) -> Deferred[msgspec.Raw]:
         """Ask the inventory's leader, whoever that is, until ``deadline`` (clock).
 
-        ``resend``: doing it twice is as good as once. Raises
+        ``resend``: doing it twice is as good as once. Fails with
         :class:`~cartnet.errors.Refused`.
         """
 
@@ -120,7 +118,8 @@ class Coordinator:
 
     Any number of coordinators may believe that they lead, and their messages may come
     late: the inventory decides an order once, and the shard finishes it once. One
-    coordinator has at most one settlement of an order in hand.
+    coordinator has at most one settlement of an order in hand. No step needs a timer:
+    the store and the inventory's client each give up in time.
 
     :param broken: told of a failure that must not be: the replica is to stop.
     """
@@ -239,9 +238,9 @@ class Coordinator:
         # What this replica has applied is enough: it holds all that former leaders
         # began, and to take up a finished order again does no harm.
         now = self._store.now()
-        survey = await self._timely(
-            self._store.read(lambda tables: _survey(tables, now), stale=True)
-        )
+        # Nothing else bounds a stale read, which waits for the disk.
+        reading = self._store.read(lambda tables: _survey(tables, now), stale=True)
+        survey = await within(self._clock, self._request_timeout, reading, _late)
         if not self._leads:
             raise DeposedError
         self._group_id, self._finished_index = survey.group_id, survey.finished_index
@@ -262,18 +261,18 @@ class Coordinator:
         settlement.work.addErrback(self._failed)
 
     async def _settle(self, settlement: _Settlement) -> None:
-        backoff = Backoff(
-            self._random,
-            seconds_min=SETTLEMENT_RETRY_SECONDS_MIN,
-            seconds_max=SETTLEMENT_RETRY_SECONDS_MAX,
-        )
+        saga = settlement.saga
+        backoff = None
         while True:
             await self._turns.acquire()
             try:
-                while settlement.saga.outcome is None:
+                while saga.outcome is None:
                     if self._settlements.get(settlement.way) is not settlement:
                         return
-                    await self._step(settlement.saga)
+                    if isinstance(saga, Return):
+                        await self._return(saga)
+                    else:
+                        await self._check_out(saga)
                 break
             except (Refused, msgspec.MsgspecError) as error:
                 # An answer that cannot be read comes from another version.
@@ -284,16 +283,15 @@ class Coordinator:
                 )
             finally:
                 self._turns.release()
+            backoff = backoff or Backoff(
+                self._random,
+                seconds_min=SETTLEMENT_RETRY_SECONDS_MIN,
+                seconds_max=SETTLEMENT_RETRY_SECONDS_MAX,
+            )
             # Without a turn: some orders may never be decided.
             await pause(self._clock, backoff.next())
         del self._settlements[settlement.way]
         settlement.end()
-
-    async def _step(self, saga: Checkout | Return) -> None:
-        if isinstance(saga, Return):
-            await self._return(saga)
-        else:
-            await self._check_out(saga)
 
     async def _return(self, saga: Return) -> None:
         command = saga.next()
@@ -302,7 +300,7 @@ class Coordinator:
                 await self._ask(command)
                 saga.returned()
             case ExpireOrder() | FinishReturn():
-                saga.finished(await self._timely(self._store.propose(command)))
+                saga.finished(await self._store.propose(command))
             case None:
                 raise AssertionError("a settlement ends with its outcome")
             case _:
@@ -318,7 +316,7 @@ class Coordinator:
             case Take():
                 saga.decided(await self._take(command))
             case FinishCheckout():
-                saga.finished(await self._timely(self._store.propose(command)))
+                saga.finished(await self._store.propose(command))
             case None:
                 raise AssertionError("a settlement ends with its outcome")
             case _:
@@ -328,13 +326,12 @@ class Coordinator:
         """Have the inventory do a command, by the call of its name."""
         fields = msgspec.to_builtins(command).items()
         args = {name: value for name, value in fields if value is not None}
-        asked = self._inventory.call(
+        return self._inventory.call(
             args.pop("do"),
             args,
             resend=True,
             deadline=self._clock.seconds() + self._request_timeout,
         )
-        return self._timely(Deferred.fromCoroutine(asked))
 
     async def _take(self, take: Take) -> Decision:
         try:
@@ -345,9 +342,6 @@ class Coordinator:
         decision: Decision = _DECISIONS.decode(answer)
         self._decided_at = self._clock.seconds()
         return decision
-
-    def _timely(self, waited: Deferred[T]) -> Deferred[T]:
-        return within(self._clock, self._request_timeout, waited, _late)
 
     def _failed(self, failure: Failure) -> None:
         if failure.check(CancelledError, DeposedError):

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from twisted.internet.defer import CancelledError
+import msgspec
+from twisted.internet.defer import CancelledError, Deferred, fail, succeed
 from twisted.internet.task import deferLater
+from twisted.python.failure import Failure
 
 from cartnet.client.dial import dialler
 from cartnet.client.link import LinkLostError, UnansweredError
@@ -21,19 +23,29 @@ from cartnet.limits import (
 )
 from cartnet.wire.arguments import told_to
 from cartnet.wire.definitions import READS
+from cartnet.wire.replies import Reply
 from cartnet.wire.requests import encode_request
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    import msgspec
-    from twisted.internet.defer import Deferred
 
     from cartnet.client.link import Link
     from cartnet.client.watch import Arguments
     from cartnet.seams import Seams
     from cartnet.topology.groups import Group
     from cartnet.wire.hello import Purpose
+
+
+class _Errand(msgspec.Struct):
+    """One call, however often it is sent; see :meth:`GroupClient.call`."""
+
+    call: str
+    args: Arguments
+    session: str | None
+    key: str | None
+    stale: bool
+    resend: bool
+    deadline: float
 
 
 class GroupClient:
@@ -80,7 +92,7 @@ class GroupClient:
         """The name of the member that is taken for the leader, if any."""
         return self._members.leader
 
-    async def call(
+    def call(
         self,
         call: str,
         args: Arguments = None,
@@ -90,7 +102,7 @@ class GroupClient:
         stale: bool = False,
         resend: bool,
         deadline: float | None = None,
-    ) -> msgspec.Raw:
+    ) -> Deferred[msgspec.Raw]:
         """Have the group's leader (any member, if ``stale``) do a call.
 
         While there is no leader the call is held, and sent again where it was
@@ -99,40 +111,70 @@ class GroupClient:
 
         :param deadline: when to give up, by the injected clock; nothing is sent after
             it, an answer under way is awaited ``ANSWER_GRACE_SECONDS`` longer.
-        :return: the ``ok`` of the answer.
-        :raises Refused: with the group's own refusal; ``unavailable`` if certainly
-            nothing was done by the deadline (or there was nothing to do but read),
-            else ``timeout``; ``overloaded`` if too many calls are under way.
+        :return: fires with the ``ok`` of the answer. Fails with :class:`Refused`: the
+            group's own refusal; ``unavailable`` if certainly nothing was done by the
+            deadline (or there was nothing to do but read), else ``timeout``;
+            ``overloaded`` if too many calls are under way.
         """
         if self._under_way >= CALLS_PER_GROUP_MAX:
-            raise Refused(
-                "overloaded", f"too many calls to {self.group.name} are under way"
-            )
+            too_many = f"too many calls to {self.group.name} are under way"
+            return fail(Refused("overloaded", too_many))
+        now = self._clock.seconds()
         if deadline is None:
-            deadline = self._clock.seconds() + self._request_timeout
+            deadline = now + self._request_timeout
+        errand = _Errand(call, args, session, key, stale, resend, deadline)
+        link = self._members.link(stale)
+        if link is None or link.full or now >= deadline or self._stopped:
+            return Deferred.fromCoroutine(self._insist(errand))
+        # Nearly always the first answer is good, and a coroutine would cost more than
+        # all the rest.
+        sent = self._send(errand, link, now)
+        self._under_way += 1
+        return sent.addBoth(self._first_answered, errand, link)
+
+    def _send(self, errand: _Errand, link: Link, now: float) -> Deferred[Reply]:
+        request_id = next(self._members.ids)
+        line = encode_request(
+            request_id,
+            errand.call,
+            told_to(link.speaks, errand.args),
+            session=errand.session,
+            key=errand.key,
+            stale=errand.stale,
+        )
+        expires_at = errand.deadline + ANSWER_GRACE_SECONDS
+        return link.send(request_id, line, now, expires_at, errand.resend)
+
+    def _first_answered(
+        self, reply: Reply | Failure, errand: _Errand, link: Link
+    ) -> msgspec.Raw | Deferred[msgspec.Raw]:
+        self._under_way -= 1
+        if isinstance(reply, Reply) and reply.ok is not None:
+            self._members.release()
+            return reply.ok
+        sent = succeed(reply) if isinstance(reply, Reply) else fail(reply)
+        return Deferred.fromCoroutine(self._insist(errand, link, sent))
+
+    async def _insist(
+        self,
+        errand: _Errand,
+        link: Link | None = None,
+        sent: Deferred[Reply] | None = None,
+    ) -> msgspec.Raw:
+        """Send as often as it takes; ``sent`` is a first sending, by ``link``."""
         outcome = Outcome(
             self.group.name,
-            resend=resend,
-            keyed=key is not None,
-            reads=call in READS,
+            resend=errand.resend,
+            keyed=errand.key is not None,
+            reads=errand.call in READS,
         )
         pause = RETRY_SECONDS_MIN
         self._under_way += 1
         try:
-            while (link := await self._link(stale, deadline)) is not None:
-                request_id = next(self._members.ids)
-                line = encode_request(
-                    request_id,
-                    call,
-                    told_to(link.speaks, args),
-                    session=session,
-                    key=key,
-                    stale=stale,
-                )
+            while link := link or await self._link(errand.stale, errand.deadline):
+                sent = sent or self._send(errand, link, self._clock.seconds())
                 try:
-                    reply = await self._members.attempt(
-                        link, request_id, line, deadline + ANSWER_GRACE_SECONDS, resend
-                    )
+                    reply = await sent
                 except (LinkLostError, UnansweredError):
                     then = outcome.lost()
                 else:
@@ -148,6 +190,7 @@ class GroupClient:
                 if then is Next.PAUSE:
                     await self._pause(pause)
                     pause = min(2 * pause, RETRY_SECONDS_MAX)
+                link = sent = None
             raise outcome.error()
         finally:
             self._under_way -= 1
@@ -205,8 +248,9 @@ class GroupClient:
             raise Refused("unavailable", f"{name} cannot be reached at {address}")
         request_id = next(self._members.ids)
         line = encode_request(request_id, call, args, session=session)
+        now = self._clock.seconds()
         try:
-            reply = await self._members.attempt(link, request_id, line, deadline, False)
+            reply = await link.send(request_id, line, now, deadline, resend=False)
         except (LinkLostError, UnansweredError):
             raise Refused("timeout", f"{name} has not answered") from None
         if reply.error is not None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Protocol
 
+import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.limits import CALLS_PER_LINK_MAX, CONNECT_SECONDS_MAX
@@ -28,16 +29,13 @@ class UnansweredError(Exception):
     """No answer came in time: whether what was sent has been done is unknown."""
 
 
-class Attempt:
+class Attempt(msgspec.Struct):
     """One sending of one call."""
 
-    __slots__ = ("answer", "expires_at", "resend", "sent_at")
-
-    def __init__(self, sent_at: float, expires_at: float, resend: bool) -> None:
-        self.answer: Deferred[Reply] = Deferred()
-        self.sent_at = sent_at
-        self.expires_at = expires_at
-        self.resend = resend
+    answer: Deferred[Reply]
+    sent_at: float
+    expires_at: float
+    resend: bool
 
 
 class LinkOwner(Protocol):
@@ -48,6 +46,9 @@ class LinkOwner(Protocol):
 
     def link_lost(self, link: Link) -> None:
         """The connection ended, or could not be made."""
+
+    def watch_time(self) -> None:
+        """Something is under way that has a deadline."""
 
 
 class Link:
@@ -116,12 +117,20 @@ class Link:
         self._dialing = None
         self._owner.link_lost(self)
 
-    def send(self, request_id: int, line: bytes, attempt: Attempt) -> None:
-        """Send a request; its attempt hears of the answer."""
+    def send(
+        self, request_id: int, line: bytes, now: float, expires_at: float, resend: bool
+    ) -> Deferred[Reply]:
+        """Send a request; fire with its reply.
+
+        Fails with :class:`LinkLostError` or :class:`UnansweredError`.
+        """
         assert self._connection is not None
         assert request_id not in self.attempts
-        self.attempts[request_id] = attempt
+        answer: Deferred[Reply] = Deferred()
+        self.attempts[request_id] = Attempt(answer, now, expires_at, resend)
         self._connection.send(line)
+        self._owner.watch_time()
+        return answer
 
     def say(self, line: bytes) -> None:
         """Send a line whose answer nobody waits for, if there is a connection."""

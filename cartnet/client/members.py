@@ -10,7 +10,7 @@ import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.client.belief import Belief
-from cartnet.client.link import Attempt, Link, UnansweredError
+from cartnet.client.link import Link, UnansweredError
 from cartnet.limits import (
     ATTEMPT_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MAX,
@@ -134,6 +134,8 @@ class Members:
         Whoever is told may end at once as well: that is counted, and the next one told
         when this one is through, since a hundred nested would be too deep.
         """
+        if not self._for_slot:
+            return
         self._slots_released += 1
         if self._slots_released > 1:
             return
@@ -288,16 +290,3 @@ class Members:
         for link in self.links.values():
             link.stop()
         self._expire(float("inf"))
-
-    def attempt(
-        self, link: Link, request_id: int, line: bytes, expires_at: float, resend: bool
-    ) -> Deferred[Reply]:
-        """Send a call by a link; fire with its reply.
-
-        Fails with :class:`LinkLostError` or :class:`UnansweredError`.
-        """
-        attempt = Attempt(self._clock.seconds(), expires_at, resend)
-        link.send(request_id, line, attempt)
-        if self._sweeping is None:
-            self.watch_time()
-        return attempt.answer

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
     import msgspec
+    from twisted.internet.defer import Deferred
 
     from cartnet.client.watch import Arguments
     from cartnet.errors import Refused
@@ -28,7 +29,7 @@ class Client(Protocol):
     @property
     def group(self) -> Group: ...
 
-    async def call(
+    def call(
         self,
         call: str,
         args: Arguments = None,
@@ -38,7 +39,7 @@ class Client(Protocol):
         stale: bool = False,
         resend: bool,
         deadline: float | None = None,
-    ) -> msgspec.Raw: ...
+    ) -> Deferred[msgspec.Raw]: ...
 
     def watch(
         self,

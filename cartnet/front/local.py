@@ -27,6 +27,10 @@ if TYPE_CHECKING:
 _encode = msgspec.json.Encoder().encode
 
 
+def _raw(value: object) -> msgspec.Raw:
+    return value if isinstance(value, msgspec.Raw) else msgspec.Raw(_encode(value))
+
+
 @dataclass(frozen=True)
 class _Here:
     """The caller: this process itself."""
@@ -51,7 +55,7 @@ class LocalClient:
         self._clock = clock
         self._feeds: dict[_Feed, None] = {}
 
-    async def call(
+    def call(
         self,
         call: str,
         args: Arguments = None,
@@ -61,15 +65,10 @@ class LocalClient:
         stale: bool = False,
         resend: bool,
         deadline: float | None = None,
-    ) -> msgspec.Raw:
-        """Do a call; the deadline is that of whoever answers.
-
-        :raises Refused: as the group refuses it.
-        """
-        answer = await self.ask(call, args, session=session, key=key, stale=stale)
-        return (
-            answer if isinstance(answer, msgspec.Raw) else msgspec.Raw(_encode(answer))
-        )
+    ) -> Deferred[msgspec.Raw]:
+        """Do a call, or fail as the group refuses it, whose deadline counts."""
+        asked = self.ask(call, args, session=session, key=key, stale=stale)
+        return asked.addCallback(_raw)
 
     def ask(
         self,
@@ -81,10 +80,7 @@ class LocalClient:
         stale: bool = False,
     ) -> Deferred[object]:
         """Do a call, and leave its answer as it is."""
-        if args is None:
-            args = NO_ARGUMENTS
-        elif not isinstance(args, msgspec.Raw):
-            args = msgspec.Raw(_encode(args))
+        args = NO_ARGUMENTS if args is None else _raw(args)
         return self.calls.call(Request(0, call, args, session, key, stale), _HERE)
 
     async def call_member(

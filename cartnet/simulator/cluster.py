@@ -10,7 +10,7 @@ from functools import partial
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import ensureDeferred
 from twisted.logger import ILogObserver, LogEvent, Logger, globalLogPublisher
 from twisted.python.failure import Failure
 from zope.interface import implementer
@@ -295,7 +295,7 @@ class SimulatedCluster:
     def do(self, work: Awaitable[T]) -> T:
         """Run until ``work`` is done; return its result or raise its error."""
         outcome: list[Any] = []
-        Deferred.fromCoroutine(cast("Any", work)).addBoth(outcome.append)
+        ensureDeferred(cast("Any", work)).addBoth(outcome.append)
         self.run_until(lambda: bool(outcome), seconds_max=CALL_SECONDS_MAX)
         if isinstance(outcome[0], Failure):
             outcome[0].raiseException()

@@ -6,7 +6,7 @@ that process: any of them answers for all of its replicas (``supervise``).
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from typing import Protocol as Port
 
@@ -41,9 +41,9 @@ if TYPE_CHECKING:
 class GroupCalls(Port):
     """A group as its clients reach it (:class:`cartnet.client.group.GroupClient`)."""
 
-    async def call(
+    def call(
         self, call: str, args: dict[str, Any], /, *, resend: bool
-    ) -> msgspec.Raw:
+    ) -> Awaitable[msgspec.Raw]:
         """Ask the group's leader, wherever it is."""
 
     async def call_member(

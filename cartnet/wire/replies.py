@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any, cast
 
 import msgspec
@@ -12,8 +11,7 @@ from cartnet.wire.framing import encode_line
 from cartnet.wire.shown import one_line
 
 
-@dataclass(frozen=True, slots=True)
-class Reply:
+class Reply(msgspec.Struct, frozen=True):
     """One line of an answer: exactly one of ``ok``, ``error`` and ``event`` is there.
 
     :ivar id: the request's; None where the other side could not read one.

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, ensureDeferred
 from twisted.internet.task import deferLater
 
 from cartnet.errors import OUTCOME_UNKNOWN, Refused
@@ -166,7 +166,7 @@ class Caller:
             key=operation.key,
             resend=True,
         )
-        Deferred.fromCoroutine(sending).addErrback(lambda f: f.trap(Refused))
+        ensureDeferred(sending).addErrback(lambda f: f.trap(Refused))
 
     async def ask_again(self, operation: Operation) -> Operation:
         """Repeat a call of which it is known how it ended: its key is remembered."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 
 from cartnet.calls.catalogue import Catalogue
@@ -163,7 +162,7 @@ class Market:
 
     def _done(self, asking: Any) -> Any:
         results: list[Any] = []
-        Deferred.fromCoroutine(asking).addBoth(results.append)
+        asking.addBoth(results.append)
         for _ in range(200):
             if results:
                 break

@@ -23,6 +23,7 @@ from twisted.internet.task import Clock
 from twisted.logger import Logger, LogPublisher
 
 from cartnet import versions
+from cartnet.checkout.waiting import within
 from cartnet.errors import Refused
 from cartnet.seams import Seams
 from cartnet.shop.commands import Stamped
@@ -42,6 +43,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 EPOCH = 1_700_000_000
+PROPOSAL_SECONDS_MAX = 3.0
 NULL = msgspec.Raw(b"null")
 
 
@@ -171,7 +173,9 @@ class MemoryGroup:
             self.waiting.append(proposal)
         else:
             self._decide(proposal)
-        return proposal.answer
+        late = Refused("timeout", "whether it was done is not known here")
+        clock = cast(Any, self.clock)
+        return within(clock, PROPOSAL_SECONDS_MAX, proposal.answer, lambda: late)
 
     def not_leader(self) -> Refused:
         leader = self.leader and self.group.member(self.leader).address

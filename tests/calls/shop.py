@@ -15,6 +15,7 @@ from twisted.logger import LogEvent, Logger, formatEvent
 from cartnet.calls.inventory import InventoryCalls
 from cartnet.calls.passwords import Passwords
 from cartnet.calls.shard import ShardCalls
+from cartnet.checkout.waiting import within
 from cartnet.errors import Refused
 from cartnet.topology import shop as topology
 from cartnet.wire.requests import decode_request, encode_request
@@ -170,7 +171,13 @@ class Shop:
         answer = self.calls[replica].call(decode_request(line), caller)
         return answer.addCallback(_plain)
 
-    async def call(
+    def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
+        asked = Deferred.fromCoroutine(self._call(*args, **options))
+        late = Refused("timeout", "no answer in time")
+        clock = cast(Any, self.clock)
+        return within(clock, REQUEST_TIMEOUT, asked, lambda: late)
+
+    async def _call(
         self,
         call: str,
         args: Mapping[str, Any],

@@ -6,7 +6,6 @@ from typing import Any
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
-from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
@@ -434,10 +433,7 @@ class InventoryTests(Routing):
         self.balancing.stock()
         self.inventory.answer = lambda request: ok(revision=9, items=[])
         request = request_for("get_inventory")
-        asking = [
-            Deferred.fromCoroutine(self.balancing.router.call(request, Visitor()))
-            for _ in range(100)
-        ]
+        asking = [self.balancing.router.call(request, Visitor()) for _ in range(100)]
         self.balancing.world.clock.run_for(1.0)
 
         for answer in asking:
@@ -484,10 +480,7 @@ class InventoryTests(Routing):
         """However many changes are made at once, the inventory is read a few times."""
         self.inventory.answer = self.changing
         request = request_for("put_item", ARGUMENTS["put_item"], session="it.token")
-        asking = [
-            Deferred.fromCoroutine(self.balancing.router.call(request, Visitor()))
-            for _ in range(100)
-        ]
+        asking = [self.balancing.router.call(request, Visitor()) for _ in range(100)]
         self.balancing.world.clock.run_for(1.0)
 
         for answer in asking:

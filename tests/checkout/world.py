@@ -8,10 +8,11 @@ from random import Random
 from typing import TYPE_CHECKING, Any, cast
 
 import msgspec
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.task import Clock
 
 from cartnet.checkout.coordinator import Coordinator
+from cartnet.checkout.waiting import within
 from cartnet.errors import Refused
 from cartnet.shop import accounts, carts, inventory, orders
 from cartnet.shop.commands import (
@@ -64,23 +65,25 @@ class SlowInventory:
         self.on_their_way: list[Asking] = []
         self.taken_count = 0
 
-    async def call(
+    def call(
         self,
         call: str,
         args: Mapping[str, Any],
         *,
         resend: bool,
         deadline: float | None = None,
-    ) -> msgspec.Raw:
+    ) -> Deferred[msgspec.Raw]:
         if self.down:
-            raise Refused("unavailable", "the inventory has no leader")
+            return fail(Refused("unavailable", "the inventory has no leader"))
         if args.get("index") in self.undecided:
-            raise Refused("conflict", "another order had the same number")
+            return fail(Refused("conflict", "another order had the same number"))
         asking = Asking(call, args, Deferred())
         if self.holds:
             self.on_their_way.append(asking)
-            return await asking.answer
-        return self.do(asking)
+            late = Refused("timeout", "no answer in time")
+            clock = cast(Any, self.memory.clock)
+            return within(clock, REQUEST_TIMEOUT, asking.answer, lambda: late)
+        return succeed(self.do(asking))
 
     def do(self, asking: Asking) -> msgspec.Raw:
         """Have the inventory's leader do a call."""

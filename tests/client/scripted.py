@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar
 
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, ensureDeferred
 from twisted.internet.protocol import Factory, Protocol
 from typing_extensions import override
 
@@ -199,9 +199,11 @@ class ScriptedGroup:
                 address = None if leader is None else self.members[leader].address
                 member.answer = partial(_send_away, address)
 
-    def run(self, coroutine: Coroutine[Any, Any, T], seconds_max: float = 10.0) -> T:
-        """Let time pass until the coroutine ends; return or raise what it does."""
-        done = Deferred.fromCoroutine(coroutine)
+    def run(
+        self, work: Coroutine[Any, Any, T] | Deferred[T], seconds_max: float = 10.0
+    ) -> T:
+        """Let time pass until the work ends; return or raise what it does."""
+        done = ensureDeferred(work)
         results: list[Any] = []
         done.addBoth(results.append)
         self.world.clock.run_while(lambda: not results, seconds_max=seconds_max)

@@ -6,7 +6,6 @@ from typing import Any
 
 from hypothesis import given
 from hypothesis import strategies as st
-from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -86,8 +85,8 @@ class Chaos:
         def ended(result: Any) -> None:
             self.told[key] = (result, self.clock.seconds() - started)
 
-        coroutine = self.client.call("checkout", {}, key=key, resend=True)
-        Deferred.fromCoroutine(coroutine).addBoth(ended)
+        asked = self.client.call("checkout", {}, key=key, resend=True)
+        asked.addBoth(ended)
 
     def run(self) -> None:
         self.elect()

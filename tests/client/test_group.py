@@ -3,7 +3,6 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.client.group import GroupClient
@@ -33,8 +32,8 @@ class Calling(SynchronousTestCase):
 
     def call(self, client: GroupClient | None = None, **options: Any) -> Any:
         options = {"call": "checkout", "args": {}, "resend": True, **options}
-        coroutine = (client or self.client).call(**options)
-        return msgspec.json.decode(self.group.run(coroutine))
+        asked = (client or self.client).call(**options)
+        return msgspec.json.decode(self.group.run(asked))
 
     def refused(self, **options: Any) -> Refused:
         with self.assertRaises(Refused) as caught:
@@ -46,8 +45,8 @@ class Calling(SynchronousTestCase):
         """Make a call and let it go on; its result appears in the list."""
         options = {"call": "checkout", "args": {}, "resend": True, **options}
         results: list[Any] = []
-        coroutine = self.client.call(**options)
-        Deferred.fromCoroutine(coroutine).addBoth(results.append)
+        asked = self.client.call(**options)
+        asked.addBoth(results.append)
         return results
 
 

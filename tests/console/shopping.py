@@ -53,7 +53,10 @@ class Client:
         self._shopping = shopping
         self._memory = memory
 
-    async def call(
+    def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
+        return Deferred.fromCoroutine(self._call(*args, **options))
+
+    async def _call(
         self,
         call: str,
         args: Any = None,

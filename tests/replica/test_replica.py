@@ -2,7 +2,6 @@ from __future__ import annotations
 
 from typing import Any, Final, cast
 
-from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -53,9 +52,7 @@ class ReplicaTests(SynchronousTestCase):
         self.cluster.kill("s1r0", "s1r1", "s1r2")
         held: list[Any] = []
         account = {"username": "ada", "password": "correct horse"}
-        Deferred.fromCoroutine(
-            self.client.call("create_account", account, resend=False)
-        ).addBoth(held.append)
+        self.client.call("create_account", account, resend=False).addBoth(held.append)
         self.cluster.run_for(1)
         replica = self.cluster.replicas.pop("lb0")
         drained = replica.drain()

@@ -138,11 +138,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M52", "balancers give each sending a key of its own")
 def _(replace: Replace) -> None:
-    async def forward(
+    def forward(
         self: Any, asked: Any, group: Any, args: Any = None, *, write: bool = False
     ) -> Any:
         asked.request = msgspec.structs.replace(asked.request, key=None)
-        return await former(self, asked, group, args, write=write)
+        return former(self, asked, group, args, write=write)
 
     former = replace(Routing, "forward", forward)
 
