@@ -66,16 +66,10 @@ class AccountRoutes:
             "create_guest": self._create_guest,
             "login": self._login,
             "logout": self._logout,
-            "whoami": self._whoami,
             "get_rights": self._get_rights,
             "change_password": self._own,
             "request_reset": self._reset,
             "reset_password": self._reset,
-            "create_reset": self._of_account,
-            "get_account": self._of_account,
-            "change_account": self._of_account,
-            "end_sessions": self._of_account,
-            "delete_account": self._of_account,
         }
 
     async def _create_account(self, asked: Asked) -> object:
@@ -134,9 +128,6 @@ class AccountRoutes:
         await self._routing.forward(asked, group, write=True)
         return {}
 
-    async def _whoami(self, asked: Asked) -> object:
-        return await self._routing.forward(asked, self._routing.group_of(asked.request))
-
     async def _get_rights(self, asked: Asked) -> object:
         staff = await self._rights.find(asked.request.session, asked.deadline)
         return {"rights": staff.rights}
@@ -156,7 +147,7 @@ class AccountRoutes:
         group = self._routing.group_of(asked.request)
         return await self._routing.forward(asked, group, _addressed(asked), write=True)
 
-    async def _of_account(self, asked: Asked) -> object:
+    async def pass_on(self, asked: Asked) -> object:
         """Do it to whoever asks, or to the one whom the staff names."""
         user, call, session = asked.args.user, asked.request.call, asked.request.session
         if user is None and call in ("get_account", "end_sessions"):

@@ -12,6 +12,8 @@ from cartnet.calls.shared_read import SharedRead
 from cartnet.errors import Refused
 from cartnet.replica.ports import Watching
 from cartnet.shop.answers import Inventory
+from cartnet.wire.answers import Items
+from cartnet.wire.definitions import CALLS
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
@@ -55,14 +57,6 @@ class CatalogueRoutes:
             "get_inventory": self._get_inventory,
             "watch_inventory": self._watch_inventory,
             "get_item": self._get_item,
-            "list_items": self._change,
-            "stage_items": self._change,
-            "import_items": self._change,
-            "put_item": self._operate,
-            "change_item": self._operate,
-            "remove_item": self._operate,
-            "update_inventory": self._operate,
-            "reset_inventory": self._operate,
         }
 
     def stop(self) -> None:
@@ -129,16 +123,13 @@ class CatalogueRoutes:
                 only = "only the operator may change the inventory"
                 raise Refused("forbidden", only) from None
             raise
-        return await inventory.call(
-            asked.request.call,
-            {**msgspec.to_builtins(asked.args), "by": by},
-            key=asked.request.key or self._routing.new_key(),
-            resend=True,
-            deadline=asked.deadline,
-        )
+        return await self._routing.vouch(asked, inventory, by)
 
-    async def _operate(self, asked: Asked) -> object:
-        await self._change(asked)
+    async def pass_on(self, asked: Asked) -> object:
+        """Have the inventory do a call of the staff's; some answer with all items."""
+        answer = await self._change(asked)
+        if CALLS[asked.request.call].answer is not Items:
+            return answer
         try:
             # One reading for all whose changes are made by then, as many as they are.
             return await self._items[True].ask(asked.deadline)

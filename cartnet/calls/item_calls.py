@@ -14,6 +14,7 @@ from cartnet.replica.ports import Watching
 from cartnet.shop import accounts, catalogue, inventory, staff
 from cartnet.shop.group import FORMING, group_id, time_at
 from cartnet.shop.inventory_commands import DETAILS, ChangeItem, PutItem, SetStock
+from cartnet.wire.definitions import writes_via
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -64,13 +65,7 @@ class ItemCalls:
         self.internal: Mapping[str, Method] = {
             "find_item": self._find_item,
             "list_items": self._list_items,
-            "stage_items": self._operate,
-            "import_items": self._operate,
-            "put_item": self._operate,
-            "change_item": self._operate,
-            "remove_item": self._operate,
-            "update_inventory": self._operate,
-            "reset_inventory": self._operate,
+            **dict.fromkeys(writes_via("catalogue"), self._operate),
             "set_stock": self._set_stock,
         }
 

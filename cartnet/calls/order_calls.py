@@ -13,6 +13,7 @@ from cartnet.shop import finding, orders
 from cartnet.shop.answers import Order, ReturnBegun
 from cartnet.shop.fulfilment import UNKNOWN
 from cartnet.shop.group import group_id
+from cartnet.wire.definitions import writes_via
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -41,9 +42,7 @@ class OrderCalls:
         self.internal: Mapping[str, Method] = {
             "find_orders": self._find_orders,
             "list_events": self._list_events,
-            "mark_order": self._handle,
-            "confirm_payment": self._handle,
-            "confirm_refund": self._handle,
+            **dict.fromkeys(writes_via("order"), self._handle),
         }
 
     answering: Answering

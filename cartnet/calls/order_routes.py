@@ -69,26 +69,20 @@ class OrderRoutes:
         self._log = log
         self._ids = ids
         self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
-            "list_orders": self._ask_own_shard,
             "get_order": self._get,
             "cancel_order": self._cancel,
             "find_orders": self._find,
-            "mark_order": self._handle,
-            "confirm_payment": self._handle,
-            "confirm_refund": self._handle,
             "watch_orders": self._watch,
             "list_order_events": self._list_events,
         }
-
-    async def _ask_own_shard(self, asked: Asked) -> object:
-        return await self._routing.forward(asked, self._routing.shard_of(asked.request))
 
     async def _get(self, asked: Asked) -> object:
         if self._rights.concern(asked.request.session):
             await self._confirm(asked)
         else:
+            own = self._routing.shard_of(asked.request)
             try:
-                return await self._ask_own_shard(asked)
+                return await self._routing.forward(asked, own)
             except Refused as refused:
                 if refused.code != "not_found" or not await self._is_staffs(asked):
                     raise
@@ -98,22 +92,15 @@ class OrderRoutes:
     async def _cancel(self, asked: Asked) -> object:
         concerned = self._rights.concern(asked.request.session)
         if concerned or await self._is_staffs(asked):
-            return await self._handle(asked)
+            return await self.pass_on(asked)
         shard = self._routing.shard_of(asked.request)
         return await self._routing.forward(asked, shard, write=True)
 
-    async def _handle(self, asked: Asked) -> object:
+    async def pass_on(self, asked: Asked) -> object:
         """Have an order's shard do what somebody of the staff asks for."""
         by = await self._confirm(asked)
         shard, _ = await self._look_up(asked.args.order, asked)
-        request = asked.request
-        return await shard.call(
-            request.call,
-            {**msgspec.to_builtins(asked.args), "by": by},
-            key=request.key or self._routing.new_key(),
-            resend=True,
-            deadline=asked.deadline,
-        )
+        return await self._routing.vouch(asked, shard, by)
 
     async def _is_staffs(self, asked: Asked) -> bool:
         """Whether a shopper has the right as well."""

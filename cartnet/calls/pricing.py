@@ -9,6 +9,7 @@ import msgspec
 from cartnet.calls import offers
 from cartnet.shop.answers import Cart
 from cartnet.shop.takings import shipping_of
+from cartnet.wire.answers import PricedCart, PricedLine
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -19,30 +20,6 @@ if TYPE_CHECKING:
 
 class _Answered(Cart, frozen=True):
     stale: bool = False
-
-
-class PricedLine(msgspec.Struct):
-    """A line; name and price are null where the catalogue has no such item."""
-
-    item: str
-    name: str | None
-    quantity: int
-    price: int | None
-
-
-class PricedCart(msgspec.Struct, omit_defaults=True):
-    """What a balancer answers; lines without a price are not in the total.
-
-    :ivar shipping: its part of the total, where the shop says what it costs to send.
-    """
-
-    version: int
-    items: list[PricedLine]
-    total: int
-    pending: str | None
-    stale: bool = False
-    checkout_takes: tuple[str, ...] = ()
-    shipping: int | None = None
 
 
 _CART = msgspec.json.Decoder(_Answered)

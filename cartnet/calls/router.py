@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -10,11 +10,11 @@ from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet import versions
 from cartnet.calls.account_routes import AccountRoutes
-from cartnet.calls.answering import Asked
+from cartnet.calls.answering import Asked, Method
 from cartnet.calls.catalogue_routes import CatalogueRoutes
 from cartnet.calls.order_feed import OrderFeed
 from cartnet.calls.order_routes import OrderRoutes
-from cartnet.calls.pricing import PricedCart, priced
+from cartnet.calls.pricing import priced
 from cartnet.calls.rights import Rights
 from cartnet.calls.routing import Routing
 from cartnet.calls.shard_ids import ShardIds
@@ -22,6 +22,8 @@ from cartnet.calls.shop_info import info_of
 from cartnet.calls.staff_routes import StaffRoutes
 from cartnet.errors import Refused
 from cartnet.topology.shop import Shop
+from cartnet.wire.answers import PricedCart
+from cartnet.wire.call import Via
 from cartnet.wire.definitions import CALLS
 
 if TYPE_CHECKING:
@@ -74,16 +76,24 @@ class Router:
         self._feed = OrderFeed(routing.inventory, ids, seams.clock, request_timeout)
         self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock)
         accounts = AccountRoutes(routing, rights, self._shop, seams.clock, located)
-        self._methods: dict[str, Callable[[Asked], Awaitable[object]]] = {
+        orders = OrderRoutes(routing, ids, rights, self._feed, seams.clock, log)
+        staff = StaffRoutes(routing, rights, accounts, seams)
+        ways: dict[Via, Method] = {
+            "session": self._pass_on,
+            "account": accounts.pass_on,
+            "order": orders.pass_on,
+            "catalogue": self._items.pass_on,
+            "inventory": staff.pass_on,
+        }
+        self._methods: dict[str, Method] = {
+            **{name: ways[call.via] for name, call in CALLS.items() if call.via},
             **accounts.methods,
             **self._items.methods,
-            **OrderRoutes(routing, ids, rights, self._feed, seams.clock, log).methods,
-            **StaffRoutes(routing, rights, accounts, seams).methods,
+            **orders.methods,
+            **staff.methods,
             "add_to_cart": self._put,
             "set_quantity": self._put,
             "merge_cart": self._put,
-            "get_cart": self._cart,
-            "remove_from_cart": self._cart,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
         }
@@ -110,13 +120,20 @@ class Router:
         """Return the shard that gave the session out: see :class:`Routing`."""
         return self._routing.shard_of(request)
 
-    # --- Carts and orders --------------------------------------------------------
+    def _pass_on(self, asked: Asked, args: Any = None) -> Deferred[Any]:
+        """Have the group do it that gave the session out."""
+        request, routing = asked.request, self._routing
+        call = CALLS[request.call]
+        if call.asker == "shopper":
+            group = routing.shard_of(request)
+        elif call.asker == "operator":
+            group = routing.operators_group(request)
+        else:
+            group = routing.group_of(request)
+        answer = routing.forward(asked, group, args, write=call.command is not None)
+        return answer.addCallback(self.priced) if call.answer is PricedCart else answer
 
-    def _cart(self, asked: Asked, args: Any = None) -> Deferred[PricedCart]:
-        shard = self._routing.shard_of(asked.request)
-        write = not CALLS[asked.request.call].reads
-        answer = self._routing.forward(asked, shard, args, write=write)
-        return answer.addCallback(self.priced)
+    # --- Carts and orders --------------------------------------------------------
 
     def priced(self, cart: msgspec.Raw) -> PricedCart:
         """Show a shard's cart as its user is to see it."""
@@ -128,9 +145,9 @@ class Router:
         for line in getattr(asked.args, "items", (asked.args,)):
             if line.quantity and not self._catalogue.known(line.item):
                 # It may be new: the shard asks the inventory, unless the key tells.
-                unchecked = msgspec.structs.replace(asked.args, unchecked=True)
-                return self._cart(asked, unchecked)
-        return self._cart(asked)
+                unchecked = {**msgspec.to_builtins(asked.args), "unchecked": True}
+                return self._pass_on(asked, unchecked)
+        return self._pass_on(asked)
 
     def _checkout(self, asked: Asked) -> Deferred[msgspec.Raw]:
         shard = self._routing.shard_of(asked.request)

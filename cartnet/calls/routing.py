@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+import msgspec
+
 from cartnet.errors import Refused
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    import msgspec
     from twisted.internet.defer import Deferred
 
     from cartnet.calls.answering import Asked
@@ -64,6 +65,12 @@ class Routing:
             raise Refused("forbidden", "the operator has no cart and no orders")
         return group
 
+    def operators_group(self, request: Request) -> Client:
+        """Return the inventory, or refuse a session that it has not given out."""
+        if self.group_of(request) is not self.inventory:
+            raise Refused("forbidden", "this is for the operator")
+        return self.inventory
+
     def forward(
         self, asked: Asked, group: Client, args: Any = None, *, write: bool = False
     ) -> Deferred[msgspec.Raw]:
@@ -77,6 +84,16 @@ class Routing:
             session=request.session,
             key=key,
             stale=request.stale,
+            resend=True,
+            deadline=asked.deadline,
+        )
+
+    def vouch(self, asked: Asked, group: Client, by: str) -> Deferred[msgspec.Raw]:
+        """Have a group do it for ``by``, of the staff, whose session is elsewhere."""
+        return group.call(
+            asked.request.call,
+            {**msgspec.to_builtins(asked.args), "by": by},
+            key=asked.request.key or self.new_key(),
             resend=True,
             deadline=asked.deadline,
         )

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.calls.tokens import TOKEN_BYTES, hashed
-from cartnet.errors import Refused
 from cartnet.wire.definitions import CALLS
 from cartnet.wire.usernames import canonical_username
 
@@ -22,9 +21,7 @@ if TYPE_CHECKING:
     from cartnet.calls.answering import Asked
     from cartnet.calls.rights import Rights
     from cartnet.calls.routing import Routing
-    from cartnet.client.port import Client
     from cartnet.seams import Seams
-    from cartnet.wire.requests import Request
 
 
 class StaffRoutes:
@@ -44,21 +41,12 @@ class StaffRoutes:
         self._token_bytes = seams.token_bytes
         self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
             "create_token": self._create_token,
-            "list_tokens": self._manage,
-            "remove_token": self._manage,
             "put_staff": self._put_staff,
-            "list_staff": self._manage,
-            "list_receivers": self._see_to_receivers,
-            "resume_receiver": self._see_to_receivers,
         }
-
-    async def _manage(self, asked: Asked) -> object:
-        group, call = self._operators_group(asked.request), CALLS[asked.request.call]
-        return await self._routing.forward(asked, group, write=call.command is not None)
 
     async def _put_staff(self, asked: Asked) -> object:
         """Give rights to a shopper; take them away from whatever name has them."""
-        group, args = self._operators_group(asked.request), asked.args
+        group, args = self._routing.operators_group(asked.request), asked.args
         named = {"user": args.user, "rights": args.rights}
         if args.rights:
             _, found = await self._accounts.look_up(args.user, asked.deadline)
@@ -68,10 +56,12 @@ class StaffRoutes:
                 named["user"] = canonical_username(args.user)
         return await self._routing.forward(asked, group, named, write=True)
 
-    async def _see_to_receivers(self, asked: Asked) -> object:
+    async def pass_on(self, asked: Asked) -> object:
         """Ask for whoever has the right: the inventory takes a balancer's word."""
         request = asked.request
-        await self._rights.confirm(request.session, "orders", asked.deadline)
+        right = CALLS[request.call].right
+        assert right is not None, "staff needs one for each of these"
+        await self._rights.confirm(request.session, right, asked.deadline)
         return await self._routing.inventory.call(
             request.call, request.args, resend=True, deadline=asked.deadline
         )
@@ -79,7 +69,7 @@ class StaffRoutes:
     async def _create_token(self, asked: Asked) -> object:
         """Make a token, of which the inventory gets a hash: nobody is told it again but
         who repeats the call with its key."""
-        group, request = self._operators_group(asked.request), asked.request
+        group, request = self._routing.operators_group(asked.request), asked.request
         made = self._token_bytes(TOKEN_BYTES)
         if request.key is not None:
             what = msgspec.json.encode((request.key, asked.args))
@@ -89,9 +79,3 @@ class StaffRoutes:
         args = {**msgspec.to_builtins(asked.args), "token": hashed(token)}
         await self._routing.forward(asked, group, args, write=True)
         return {"name": asked.args.name, "token": token, "rights": asked.args.rights}
-
-    def _operators_group(self, request: Request) -> Client:
-        group = self._routing.group_of(request)
-        if group is not self._routing.inventory:
-            raise Refused("forbidden", "this is for the operator")
-        return group

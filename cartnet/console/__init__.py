@@ -4,6 +4,7 @@ Read in this order::
 
     service.py    the console of one process, put together
     calls.py      every call that it answers, whoever asks by whichever protocol
+    definitions.py  those that it alone answers
     operators.py  who is the operator
     socket.py     one WebSocket: the messages of the replica ports as text frames
     sockets.py    all of them: who may come in, and how they end
@@ -12,9 +13,9 @@ Read in this order::
     answers.py    what every answer carries
     api.py        Klein's routes: the API's, the pages', the monitors'
     monitors.py   whether it lives, is ready, and how it fares
-    routes.py     the table of the API's routes
+    routes.py     the API's routes, out of the calls' definitions
     file_routes.py  those of them that take or give files
-    openapi.py    what describes them to programs, out of that table
+    openapi.py    what describes them to programs
     requests.py   an HTTP request -> a call
     sheet.py      orders of some days as a file for spreadsheets
     cells.py      what stands in it

@@ -24,7 +24,7 @@ from cartnet.console.openapi import document
 from cartnet.console.pages import SHOP
 from cartnet.console.pictures import Pictures
 from cartnet.console.requests import Visitor, header, is_proxied, read_call
-from cartnet.console.routes import PREFIX, ROUTES, Session, Whoami
+from cartnet.console.routes import PREFIX, ROUTES
 from cartnet.console.sheet import OrderSheet
 from cartnet.errors import Refused
 from cartnet.limits import (
@@ -34,6 +34,7 @@ from cartnet.limits import (
     SESSION_SECONDS_MAX,
 )
 from cartnet.topology.address import is_loopback
+from cartnet.wire.answers import Session, Whoami
 from cartnet.wire.requests import Request
 from cartnet.wire.shown import shown
 
@@ -222,7 +223,7 @@ class Api:
             "logout": self._logout,
             "whoami": self._whoami,
             "create_guest": self._create_guest,
-        }.get(route.call)
+        }.get(route.call.name)
 
         async def answer(request: HttpRequest, in_path: Mapping[str, str]) -> bytes:
             if len(self._in_hand) >= HTTP_REQUESTS_MAX:
@@ -232,7 +233,7 @@ class Api:
             if special is not None:
                 return await special(request, asked)
             value = await self._calls.call(asked, Visitor(request))
-            body = b"" if route.answer is None else msgspec.json.encode(value)
+            body = b"" if route.call.answer is None else msgspec.json.encode(value)
             return respond(request, body, route.status)
 
         return answer

@@ -11,12 +11,13 @@ from twisted.python.failure import Failure
 from cartnet.calls.answering import Asked
 from cartnet.calls.guarded import Guarded
 from cartnet.checkout.waiting import within
+from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.errors import OUTCOME_UNKNOWN, Code, Refused
 from cartnet.observability.ration import Ration
 from cartnet.replica.ports import Watching
 from cartnet.replica.refusals import Refusals
 from cartnet.supervisor.hosting import observe
-from cartnet.wire.definitions import CONSOLE_CALLS, STAFF_WRITES, decode_arguments
+from cartnet.wire.definitions import STAFF_WRITES
 from cartnet.wire.shown import one_line
 
 if TYPE_CHECKING:
@@ -149,9 +150,8 @@ class ConsoleCalls:
     async def _do(self, request: Request, caller: Caller) -> object:
         method = self._methods.get(request.call)
         if method is not None:
-            args = decode_arguments(
-                request.call, request.args, trusted=False, console=True
-            )
+            call = CONSOLE_CALLS[request.call]
+            args = call.decode(bytes(request.args), trusted=False)
             deadline = self._clock.seconds() + self._request_timeout
             return await method(Asked(request, caller, args, deadline))
         if request.call in _ON_REPLICAS:

@@ -18,10 +18,10 @@ if TYPE_CHECKING:
 
     from cartnet.calls.answering import Asked
     from cartnet.calls.catalogue import Catalogue
-    from cartnet.calls.pricing import PricedCart
     from cartnet.calls.router import Router
     from cartnet.client.port import Client, Following
     from cartnet.replica.ports import Sink
+    from cartnet.wire.answers import PricedCart
 
 _encode = msgspec.json.Encoder().encode
 

@@ -15,8 +15,9 @@ from prometheus_client import (
 )
 from prometheus_client.core import GaugeMetricFamily
 
+from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.console.report import Silence
-from cartnet.wire.definitions import CALLS, CONSOLE_CALLS
+from cartnet.wire.definitions import CALLS
 
 if TYPE_CHECKING:
     from prometheus_client.core import Metric

@@ -11,7 +11,6 @@ from typing import Any, Final
 import msgspec
 
 import cartnet
-from cartnet.calls.pricing import PricedCart, PricedLine
 from cartnet.console.browser import cookie_name
 from cartnet.console.errors import STATUS_OF
 from cartnet.console.file_routes import FILE_ROUTES, FileRoute
@@ -27,6 +26,7 @@ from cartnet.limits import (
 )
 from cartnet.sheets.report import Report
 from cartnet.shop.commands import Shortage
+from cartnet.wire.answers import PricedCart, PricedLine
 
 _SCHEMAS: Final = "#/components/schemas/"
 
@@ -118,8 +118,8 @@ class Error(msgspec.Struct):
 
 def document(*, secure: bool) -> dict[str, Any]:
     """Describe the API as it is served with (``secure``) or without TLS."""
-    bodies = [route.arguments for route in ROUTES if route.in_body]
-    answers = [route.answer for route in ROUTES if route.answer is not None]
+    bodies = [route.call.arguments for route in ROUTES if route.in_body]
+    answers = [route.call.answer for route in ROUTES if route.call.answer is not None]
     answers += [route.answer for route in FILE_ROUTES if route.answer is not None]
     _, schemas = msgspec.json.schema_components(
         [*answers, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
@@ -160,11 +160,14 @@ def document(*, secure: bool) -> dict[str, Any]:
 
 
 def _operation(route: Route, schemas: dict[str, Any]) -> dict[str, Any]:
-    forms = msgspec.json.schema_components([route.arguments], ref_template="{name}")[1]
-    fields = _whole(forms[route.arguments.__name__], forms)
+    forms = msgspec.json.schema_components(
+        [route.call.arguments], ref_template="{name}"
+    )[1]
+    fields = _whole(forms[route.call.arguments.__name__], forms)
     operation: dict[str, Any] = {
-        "operationId": route.call,
-        "summary": route.summary,
+        "operationId": route.call.name,
+        "summary": route.call.does.partition(". ")[0],
+        "description": f"{route.call.does}.",
         "tags": [route.path.split("/")[1]],
         "parameters": [
             *(_parameter(n, "path", fields, a) for n, a in route.in_path.items()),
@@ -172,21 +175,21 @@ def _operation(route: Route, schemas: dict[str, Any]) -> dict[str, Any]:
         ],
         "responses": _responses(route),
     }
-    if route.may_be_stale:
+    if route.call.reads:
         operation["parameters"].append(_STALE)
     if route.takes_key:
         operation["parameters"].append(_KEY)
     if route.in_body:
         operation["requestBody"] = _body(route, fields)
-    if route.asker != "anyone":
+    if route.call.asker != "anyone":
         operation["security"] = [{"bearer": []}, {"cookie": []}]
     return operation
 
 
 def _sheet() -> dict[str, Any]:
     """Describe the file of orders: a search of theirs, by days."""
-    search = next(route for route in ROUTES if route.call == "find_orders")
-    fields = msgspec.json.schema_components([search.arguments])[1]["FindOrders"]
+    search = next(route for route in ROUTES if route.call.name == "find_orders")
+    fields = msgspec.json.schema_components([search.call.arguments])[1]["FindOrders"]
     day = {"type": "string", "format": "date"}
     own = {
         "since": {**day, "description": "the first day, in the shop's time zone"},
@@ -306,13 +309,15 @@ def _body(route: Route, fields: dict[str, Any]) -> dict[str, Any]:
 
 def _responses(route: Route) -> dict[str, Any]:
     success: dict[str, Any] = {"description": "done", "headers": dict(_REQUEST_ID)}
-    if route.answer is not None:
-        success["content"] = _json(route.answer.__name__)
-    if route.call in ("login", "logout"):
+    if route.call.answer is not None:
+        success["content"] = _json(route.call.answer.__name__)
+    if route.call.name in ("login", "logout"):
         success["headers"]["Set-Cookie"] = {"schema": {"type": "string"}}
-    codes = {*_ANY, *route.refusals}
+    codes = {*_ANY, *route.call.refusals}
+    if route.in_path:
+        codes.add("not_found")  # What stands there may make it another path.
     # Some is for everybody, and all of it for the staff.
-    if route.asker != "anyone" or "all" in route.arguments.__struct_fields__:
+    if route.call.asker != "anyone" or "all" in route.call.arguments.__struct_fields__:
         codes.add("unauthenticated")
     if route.is_write:
         codes.add("too_large")

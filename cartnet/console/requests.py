@@ -97,7 +97,7 @@ def read_call(
         args[name] = value
     return Request(
         id=0,
-        call=route.call,
+        call=route.call.name,
         args=msgspec.Raw(msgspec.json.encode(args)),
         session=session_of(request),
         key=_read_key(request) if route.takes_key else None,
@@ -134,7 +134,7 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
 
 
 def _read_query(route: Route, request: HttpRequest) -> dict[str, Any]:
-    known = (*route.query, *(("stale",) if route.may_be_stale else ()))
+    known = (*route.query, *(("stale",) if route.call.reads else ()))
     read: dict[str, Any] = {}
     for name, value in read_query(request, known).items():
         read[name] = value

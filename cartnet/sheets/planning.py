@@ -19,8 +19,8 @@ from cartnet.sheets.reading import Reading
 from cartnet.sheets.report import Notice, Outcome, Report
 from cartnet.shop.answers import DescribedItem, Imported
 from cartnet.shop.catalogue import INITIAL_ITEMS
+from cartnet.shop.inventory_commands import StagedItem
 from cartnet.topology.shop import rate_of, written
-from cartnet.wire.arguments import StagedItem
 
 _FIELDS: Final = tuple(name for name in StagedItem.__struct_fields__ if name != "item")
 _SIGNS: Final = b'",[]{}'

@@ -23,8 +23,8 @@ from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.report import Column, Notice, Remark
 from cartnet.sheets.text import printable, quoted
 from cartnet.sheets.values import Values, Wrong
+from cartnet.shop.inventory_commands import StagedItem
 from cartnet.topology.shop import written
-from cartnet.wire.arguments import StagedItem
 
 _NET: Final = re.compile(r"\b(excl|netto|ht|net|bez dph)\b")
 """In the names of columns whose prices lack the tax."""

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, Final, get_type_hints
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
 from cartnet.limits import DESCRIPTION_CHARACTERS_MAX, PICTURE_CHARACTERS_MAX
 from cartnet.sheets.money import number_of
 from cartnet.sheets.text import one_line, quoted, without_tags
-from cartnet.wire.arguments import StagedItem, described
+from cartnet.wire.arguments import FORMS, described
 from cartnet.wire.forms import has_form
 
 if TYPE_CHECKING:
@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from cartnet.sheets.heads import Head
     from cartnet.sheets.products import Product
 
-_FORMS: Final = get_type_hints(StagedItem, include_extras=True)
 
 _ADDRESS: Final = re.compile(r"https?://[^\s,|]+(?:,(?!\s|http)[^\s,|]+)*", re.I)
 _UPLOADED: Final = re.compile(r"[0-9a-f]{32}\.[a-z]+")
@@ -46,7 +45,7 @@ _EMPTIED: Final = frozenset(
 class Wrong(ValueError):
     """A cell says what cannot be; the message is one sentence.
 
-    :ivar field: the item's, as :class:`~cartnet.wire.arguments.StagedItem` has it.
+    :ivar field: the item's, as :data:`~cartnet.wire.arguments.FORMS` has it.
     """
 
     def __init__(self, field: str, reason: str) -> None:
@@ -89,8 +88,8 @@ class Values:
             if value not in (None, "") or name == "item" or name in kept
         }
         for name, value in values.items():
-            if not has_form(value, _FORMS[name]):
-                right = described(_FORMS[name])
+            if not has_form(value, FORMS[name]):
+                right = described(FORMS[name])
                 raise Wrong(name, f"it must be {right}, not {quoted(value)}")
         if _SHORTENED.fullmatch(product.id):
             raise Wrong(

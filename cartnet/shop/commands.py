@@ -35,7 +35,7 @@ class Command(
     since: ClassVar[int] = versions.FIRST
 
 
-class KeyedCommand(Command, frozen=True, forbid_unknown_fields=True):
+class KeyedCommand(Command, frozen=True):
     """What a user does, perhaps under a key: then it is done once (S6).
 
     Each has the user's ``session`` and the ``key`` first, then the call's arguments.
@@ -56,13 +56,13 @@ class KeyedCommand(Command, frozen=True, forbid_unknown_fields=True):
         return [getattr(self, name) for name in self.covered]
 
 
-class Found(Command, frozen=True, forbid_unknown_fields=True, tag="found"):
+class Found(Command, frozen=True, tag="found"):
     """The group's first command: its random id, and what a fresh machine holds."""
 
     group_id: str
 
 
-class NoteAhead(Command, frozen=True, forbid_unknown_fields=True, tag="note_ahead"):
+class NoteAhead(Command, frozen=True, tag="note_ahead"):
     """Log time is ``by`` seconds more ahead of the members' clocks than was noted."""
 
     by: int
@@ -71,7 +71,7 @@ class NoteAhead(Command, frozen=True, forbid_unknown_fields=True, tag="note_ahea
 # --- The directory (group lb) --------------------------------------------------------
 
 
-class AssignShard(Command, frozen=True, forbid_unknown_fields=True, tag="assign_shard"):
+class AssignShard(Command, frozen=True, tag="assign_shard"):
     """Give ``username`` a home; the leader drew ``shard``, a former answer stands."""
 
     username: str
@@ -84,9 +84,7 @@ DirectoryCommand = Found | NoteAhead | AssignShard
 # --- Accounts and sessions (a shard's users; the inventory's operator) ---------------
 
 
-class CreateAccount(
-    Command, frozen=True, forbid_unknown_fields=True, tag="create_account"
-):
+class CreateAccount(Command, frozen=True, tag="create_account"):
     """Make an account; one of that name stands as it is, and the answer shows it.
 
     The shard keeps ``key`` with the account, apart from other keys: whoever repeats the
@@ -103,7 +101,7 @@ class CreateAccount(
     skeleton: str | None = None
 
 
-class OpenGuest(Command, frozen=True, forbid_unknown_fields=True, tag="open_guest"):
+class OpenGuest(Command, frozen=True, tag="open_guest"):
     """Make an account that has no password, and log it in, once."""
 
     since = versions.DESCRIBED
@@ -112,7 +110,7 @@ class OpenGuest(Command, frozen=True, forbid_unknown_fields=True, tag="open_gues
     session: str
 
 
-class SetPassword(Command, frozen=True, forbid_unknown_fields=True, tag="set_password"):
+class SetPassword(Command, frozen=True, tag="set_password"):
     """Give an account another password, which ends its sessions.
 
     Refused where neither ``was`` is its hash nor ``reset`` the hash of a token that it
@@ -130,7 +128,7 @@ class SetPassword(Command, frozen=True, forbid_unknown_fields=True, tag="set_pas
     session: str | None = None
 
 
-class AllowReset(Command, frozen=True, forbid_unknown_fields=True, tag="allow_reset"):
+class AllowReset(Command, frozen=True, tag="allow_reset"):
     """Let who brings a token set an account's password; ``token`` is its SHA-256."""
 
     since = versions.DESCRIBED
@@ -139,9 +137,7 @@ class AllowReset(Command, frozen=True, forbid_unknown_fields=True, tag="allow_re
     token: str
 
 
-class ChangeAccount(
-    Command, frozen=True, forbid_unknown_fields=True, tag="change_account"
-):
+class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set where an account's user gets mail; null is nowhere."""
 
     since = versions.DESCRIBED
@@ -150,7 +146,7 @@ class ChangeAccount(
     email: str | None
 
 
-class EndSessions(Command, frozen=True, forbid_unknown_fields=True, tag="end_sessions"):
+class EndSessions(Command, frozen=True, tag="end_sessions"):
     """Log an account out everywhere."""
 
     since = versions.DESCRIBED
@@ -158,9 +154,7 @@ class EndSessions(Command, frozen=True, forbid_unknown_fields=True, tag="end_ses
     username: str
 
 
-class DeleteAccount(
-    Command, frozen=True, forbid_unknown_fields=True, tag="delete_account"
-):
+class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Forget an account, and who has ordered what it ordered: some orders at a time."""
 
     since = versions.DESCRIBED
@@ -168,7 +162,7 @@ class DeleteAccount(
     username: str
 
 
-class OpenSession(Command, frozen=True, forbid_unknown_fields=True, tag="open_session"):
+class OpenSession(Command, frozen=True, tag="open_session"):
     """Log in: the leader verified the password against ``password_hash``.
 
     Refused where the account's hash is another one by now. ``session`` is the SHA-256
@@ -184,9 +178,7 @@ class OpenSession(Command, frozen=True, forbid_unknown_fields=True, tag="open_se
     renewed: str | None = None
 
 
-class CloseSession(
-    Command, frozen=True, forbid_unknown_fields=True, tag="close_session"
-):
+class CloseSession(Command, frozen=True, tag="close_session"):
     """Log out; a session that is not there is ``unauthenticated``."""
 
     session: str
@@ -195,9 +187,7 @@ class CloseSession(
 # --- Carts and orders (a shard) ------------------------------------------------------
 
 
-class AddToCart(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="add_to_cart"
-):
+class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
     """Put ``quantity`` more of ``item`` into the cart of the session's user.
 
     :ivar quantity: 1 to ``QUANTITY_MAX``; what adds up beyond is ``too_large``.
@@ -213,9 +203,7 @@ class AddToCart(
     one, else ``not_found``."""
 
 
-class SetQuantity(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="set_quantity"
-):
+class SetQuantity(KeyedCommand, frozen=True, tag="set_quantity"):
     """Make it ``quantity`` of ``item`` in the cart; 0 takes it out."""
 
     call = "set_quantity"
@@ -226,9 +214,7 @@ class SetQuantity(
     unknown_item: bool = False
 
 
-class RemoveFromCart(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="remove_from_cart"
-):
+class RemoveFromCart(KeyedCommand, frozen=True, tag="remove_from_cart"):
     """Take ``item`` out of the cart, which need not hold it."""
 
     call = "remove_from_cart"
@@ -244,9 +230,7 @@ class CartItem(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     quantity: int
 
 
-class MergeCart(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="merge_cart"
-):
+class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
     """Put all of some items into the cart, or none.
 
     :ivar unknown_items: those that the inventory does not know.
@@ -260,9 +244,7 @@ class MergeCart(
     unknown_items: tuple[str, ...] = ()
 
 
-class BeginCheckout(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="begin_checkout"
-):
+class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     """Copy the cart's lines into a pending order under the key, and freeze the cart.
 
     :ivar expected_total: what the shopper expects to pay; another total is refused.
@@ -351,9 +333,7 @@ class Lapsed(msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="lapse
 Decision = Taken | OutOfStock | PriceChanged | Lapsed
 
 
-class FinishCheckout(
-    Command, frozen=True, forbid_unknown_fields=True, tag="finish_checkout"
-):
+class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
     """Place the order and empty the cart, or unfreeze it; nothing if not pending.
 
     :ivar payment_seconds: for so long its stock is held until it is paid; with 0 it
@@ -371,9 +351,7 @@ class FinishCheckout(
 # it is the order's shopper, whose ``session`` it has.
 
 
-class MarkOrder(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="mark_order"
-):
+class MarkOrder(KeyedCommand, frozen=True, tag="mark_order"):
     """Say how far an order is on its way; null leaves its tracking as it is."""
 
     since = versions.HANDLED
@@ -387,9 +365,7 @@ class MarkOrder(
     by: str | None = None
 
 
-class CancelOrder(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="cancel_order"
-):
+class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
     """Cancel an order, or take one back that was shipped.
 
     :ivar restock: whether its lines go back into stock.
@@ -404,9 +380,7 @@ class CancelOrder(
     by: str | None = None
 
 
-class ConfirmPayment(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="confirm_payment"
-):
+class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     """An order was paid: it is placed, or what was paid has to be paid back."""
 
     since = versions.HANDLED
@@ -418,9 +392,7 @@ class ConfirmPayment(
     by: str | None = None
 
 
-class ConfirmRefund(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="confirm_refund"
-):
+class ConfirmRefund(KeyedCommand, frozen=True, tag="confirm_refund"):
     """What was paid for an order has been paid back."""
 
     since = versions.HANDLED
@@ -432,7 +404,7 @@ class ConfirmRefund(
     by: str | None = None
 
 
-class ExpireOrder(Command, frozen=True, forbid_unknown_fields=True, tag="expire_order"):
+class ExpireOrder(Command, frozen=True, tag="expire_order"):
     """Cancel an order that was not paid, if its time is over."""
 
     since = versions.HANDLED
@@ -440,9 +412,7 @@ class ExpireOrder(Command, frozen=True, forbid_unknown_fields=True, tag="expire_
     order: str
 
 
-class FinishReturn(
-    Command, frozen=True, forbid_unknown_fields=True, tag="finish_return"
-):
+class FinishReturn(Command, frozen=True, tag="finish_return"):
     """The inventory has taken a cancelled order's lines back."""
 
     since = versions.HANDLED

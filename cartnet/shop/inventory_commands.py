@@ -35,16 +35,14 @@ DETAILS: Final = (
 """What is said of an item besides its name, price and stock."""
 
 
-class SetOperatorPassword(
-    Command, frozen=True, forbid_unknown_fields=True, tag="set_operator_password"
-):
+class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
     """Make the operator's account; a former one stands unless ``replace``."""
 
     password_hash: str
     replace: bool = False
 
 
-class StaffCommand(KeyedCommand, frozen=True, forbid_unknown_fields=True):
+class StaffCommand(KeyedCommand, frozen=True):
     """What whoever may change the catalogue does.
 
     :ivar session: the operator's or a program's; null where the admin line asks.
@@ -60,7 +58,7 @@ class StaffCommand(KeyedCommand, frozen=True, forbid_unknown_fields=True):
         return [*super().arguments(), more] if more else super().arguments()
 
 
-class PutItem(StaffCommand, frozen=True, forbid_unknown_fields=True, tag="put_item"):
+class PutItem(StaffCommand, frozen=True, tag="put_item"):
     """Make an item, or set name, price and stock of the one there is.
 
     Null leaves all else as it is; an empty text takes it away.
@@ -87,9 +85,7 @@ class PutItem(StaffCommand, frozen=True, forbid_unknown_fields=True, tag="put_it
     by: str | None = None
 
 
-class ChangeItem(
-    StaffCommand, frozen=True, forbid_unknown_fields=True, tag="change_item"
-):
+class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
     """Set what is given of an item that there is; null leaves it as it is."""
 
     since = 3
@@ -111,9 +107,7 @@ class ChangeItem(
     by: str | None = None
 
 
-class RemoveItem(
-    StaffCommand, frozen=True, forbid_unknown_fields=True, tag="remove_item"
-):
+class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
     """Take an item out of the catalogue; what it had in stock is gone."""
 
     call = "remove_item"
@@ -142,9 +136,7 @@ class StagedItem(
     option: str | None = None
 
 
-class StageItems(
-    StaffCommand, frozen=True, forbid_unknown_fields=True, tag="stage_items"
-):
+class StageItems(StaffCommand, frozen=True, tag="stage_items"):
     """Keep a part of a catalogue until it counts; the same part again replaces it."""
 
     since = versions.DESCRIBED
@@ -156,9 +148,7 @@ class StageItems(
     by: str | None = None
 
 
-class ImportItems(
-    StaffCommand, frozen=True, forbid_unknown_fields=True, tag="import_items"
-):
+class ImportItems(StaffCommand, frozen=True, tag="import_items"):
     """Have all parts of a catalogue count, or none.
 
     :ivar parts: how many there are.
@@ -177,9 +167,7 @@ class ImportItems(
     by: str | None = None
 
 
-class ChangeStock(
-    StaffCommand, frozen=True, forbid_unknown_fields=True, tag="change_stock"
-):
+class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
     """``update_inventory``: add ``quantity_change`` to the stock.
 
     :ivar quantity_change: may be negative; a stock below zero is a ``conflict``, one
@@ -194,16 +182,14 @@ class ChangeStock(
     by: str | None = None
 
 
-class SetStock(Command, frozen=True, forbid_unknown_fields=True, tag="set_stock"):
+class SetStock(Command, frozen=True, tag="set_stock"):
     """The admin line's ``stock ITEM QUANTITY``."""
 
     item: str
     stock: int
 
 
-class ResetInventory(
-    StaffCommand, frozen=True, forbid_unknown_fields=True, tag="reset_inventory"
-):
+class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
     """Go back to what a fresh inventory holds; other items go."""
 
     call = "reset_inventory"
@@ -218,7 +204,7 @@ class TakeLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     quantity: int
 
 
-class Take(Command, frozen=True, forbid_unknown_fields=True, tag="take"):
+class Take(Command, frozen=True, tag="take"):
     """Decide a checkout: take all lines out of stock, or none.
 
     :ivar group_id: the shard's random id; with ``index`` it is the order's id.
@@ -242,7 +228,7 @@ class Take(Command, frozen=True, forbid_unknown_fields=True, tag="take"):
     tax: int | None = None
 
 
-class TakeBack(Command, frozen=True, forbid_unknown_fields=True, tag="take_back"):
+class TakeBack(Command, frozen=True, tag="take_back"):
     """Put an order's lines back into stock, once."""
 
     since = versions.HANDLED
@@ -251,7 +237,7 @@ class TakeBack(Command, frozen=True, forbid_unknown_fields=True, tag="take_back"
     index: int
 
 
-class PlaceEvents(Command, frozen=True, forbid_unknown_fields=True, tag="place_events"):
+class PlaceEvents(Command, frozen=True, tag="place_events"):
     """Give a shard's events their places in the feed, up to a number."""
 
     since = versions.HANDLED
@@ -260,9 +246,7 @@ class PlaceEvents(Command, frozen=True, forbid_unknown_fields=True, tag="place_e
     events: int
 
 
-class NoteReceiver(
-    Command, frozen=True, forbid_unknown_fields=True, tag="note_receiver"
-):
+class NoteReceiver(Command, frozen=True, tag="note_receiver"):
     """Note how far a receiver of the feed is; a new one begins where the feed is.
 
     The fields are those of :class:`cartnet.shop.state.Receiver`.
@@ -277,9 +261,7 @@ class NoteReceiver(
     stopped: int = 0
 
 
-class KeepReceivers(
-    Command, frozen=True, forbid_unknown_fields=True, tag="keep_receivers"
-):
+class KeepReceivers(Command, frozen=True, tag="keep_receivers"):
     """Forget how far all others are: who is named again begins anew."""
 
     since = versions.HANDLED
@@ -287,9 +269,7 @@ class KeepReceivers(
     names: tuple[str, ...]
 
 
-class CreateToken(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="create_token"
-):
+class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
     """Let a program in, which proves itself by ``token``: the SHA-256, in hex."""
 
     since = versions.HANDLED
@@ -301,9 +281,7 @@ class CreateToken(
     token: str
 
 
-class RemoveToken(
-    KeyedCommand, frozen=True, forbid_unknown_fields=True, tag="remove_token"
-):
+class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
     """Let a program in no more."""
 
     since = versions.HANDLED
@@ -312,7 +290,7 @@ class RemoveToken(
     name: str
 
 
-class PutStaff(StaffCommand, frozen=True, forbid_unknown_fields=True, tag="put_staff"):
+class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
     """Let a shopper do some of what the operator does; without rights, nothing.
 
     :ivar created_at: when the account was made.

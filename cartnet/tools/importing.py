@@ -16,7 +16,7 @@ from cartnet.tools.putting import Putting
 
 if TYPE_CHECKING:
     from cartnet.sheets.planning import Plan
-    from cartnet.wire.arguments import StagedItem
+    from cartnet.shop.inventory_commands import StagedItem
 
 _UNKNOWN_CALL: Final = ("bad_request", "not_found")
 """What a balancer or a console of an older release says of a call that is new."""

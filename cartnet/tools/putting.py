@@ -18,7 +18,7 @@ from cartnet.tools.balancer import Answer
 from cartnet.tools.failure import ToolError
 
 if TYPE_CHECKING:
-    from cartnet.wire.arguments import StagedItem
+    from cartnet.shop.inventory_commands import StagedItem
 
 _FIELDS: Final = ("name", "price", "stock")
 """What such an inventory knows of an item."""

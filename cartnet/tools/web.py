@@ -30,7 +30,7 @@ T = TypeVar("T")
 API: Final = "/api/v1"
 CONNECT_SECONDS_MAX: Final = 3.0
 
-_ROUTES: Final = {route.call: route for route in ROUTES}
+_ROUTES: Final = {route.call.name: route for route in ROUTES}
 
 _LOST: Final = (ConnectError, ConnectionClosed, ResponseFailed, TransmissionFailed)
 

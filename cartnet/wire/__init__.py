@@ -8,7 +8,9 @@ Read in this order::
     forms.py        the form of every value, and how to say what is right
     usernames.py    what a username may be, and when two are the same
     arguments.py    the arguments of every call
-    definitions.py  every call: its arguments, who may ask, how large its answer is
+    answers.py      what calls answer
+    call.py         what a call's definition says, and the check of its arguments
+    definitions.py  every call: arguments, answer, who may ask, route, who answers
     replies.py      answers, errors, events
     hello.py        the handshake of two processes, sans I/O
     messages.py     Raft's messages

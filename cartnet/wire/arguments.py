@@ -1,14 +1,14 @@
 """The arguments of every call, and what is right for each.
 
-The structs are named after their calls, as the commands of the logs are: use them as
-``arguments.AddToCart``. What a struct holds has been checked for form, never against
-state.
+Where a call is a command of a log, they follow from that (:func:`of`). What a struct
+holds has been checked for form, never against state.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Annotated, Any, Final, get_args, get_type_hints
+from collections.abc import Callable, Mapping
+from types import GenericAlias
+from typing import Annotated, Any, ClassVar, Final, get_args
 
 import msgspec
 from msgspec import Meta
@@ -20,6 +20,7 @@ from cartnet.limits import (
     STAGED_ITEMS_MAX,
     TOKEN_DAYS_DEFAULT,
 )
+from cartnet.shop import commands, inventory_commands
 from cartnet.shop.inventory_commands import TakeLine
 from cartnet.wire.forms import (
     OPERATOR,
@@ -80,14 +81,19 @@ __all__ = ["OPERATOR", "Arguments", "canonical_username", "described", "told_to"
 class Arguments(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """The base of every call's arguments."""
+    """The base of every call's arguments.
+
+    :cvar logged_as: what the log is given, of fields of the same names.
+    """
+
+    logged_as: ClassVar[type[commands.KeyedCommand] | None] = None
 
 
-class Nothing(Arguments, frozen=True, forbid_unknown_fields=True):
+class Nothing(Arguments, frozen=True):
     """The call takes no arguments."""
 
 
-class Credentials(Arguments, frozen=True, forbid_unknown_fields=True):
+class Credentials(Arguments, frozen=True):
     """The username is in its canonical form.
 
     ``address`` comes from balancers alone: whose it is that asked them, so that
@@ -102,7 +108,7 @@ class Credentials(Arguments, frozen=True, forbid_unknown_fields=True):
         _fold(self, self.username)
 
 
-class CreateAccount(Credentials, frozen=True, forbid_unknown_fields=True):
+class CreateAccount(Credentials, frozen=True):
     email: Email | None = None
 
     def __post_init__(self) -> None:
@@ -110,11 +116,11 @@ class CreateAccount(Credentials, frozen=True, forbid_unknown_fields=True):
             raise ValueError(f"username must not be {OPERATOR}, which is reserved")
 
 
-class Login(Credentials, frozen=True, forbid_unknown_fields=True):
+class Login(Credentials, frozen=True):
     pass
 
 
-class ChangePassword(Arguments, frozen=True, forbid_unknown_fields=True):
+class ChangePassword(Arguments, frozen=True):
     """``address`` as in :class:`Credentials`."""
 
     password: Password
@@ -122,7 +128,7 @@ class ChangePassword(Arguments, frozen=True, forbid_unknown_fields=True):
     address: Host | None = None
 
 
-class OfAccount(Arguments, frozen=True, forbid_unknown_fields=True):
+class OfAccount(Arguments, frozen=True):
     """One's own account, or for staff the one of ``user``; ``by`` comes from balancers
     alone, here as in what follows: who of the staff asks them."""
 
@@ -130,20 +136,18 @@ class OfAccount(Arguments, frozen=True, forbid_unknown_fields=True):
     by: Line | None = None
 
 
-class DeleteAccount(OfAccount, frozen=True, forbid_unknown_fields=True):
+class DeleteAccount(OfAccount, frozen=True):
     """Whoever changes or deletes their own account says its ``password``."""
 
     password: Password | None = None
     address: Host | None = None
 
 
-class ChangeAccount(
-    DeleteAccount, frozen=True, forbid_unknown_fields=True, kw_only=True
-):
+class ChangeAccount(DeleteAccount, frozen=True, kw_only=True):
     email: EmailOrNone
 
 
-class RequestReset(Arguments, frozen=True, forbid_unknown_fields=True):
+class RequestReset(Arguments, frozen=True):
     """``address`` as in :class:`Credentials`."""
 
     username: Username
@@ -153,85 +157,35 @@ class RequestReset(Arguments, frozen=True, forbid_unknown_fields=True):
         _fold(self, self.username)
 
 
-class ResetPassword(
-    RequestReset, frozen=True, forbid_unknown_fields=True, kw_only=True
-):
+class ResetPassword(RequestReset, frozen=True, kw_only=True):
     """``reset_token`` is the end of the link that was sent."""
 
     reset_token: ResetToken
     password: Password
 
 
-class CreateReset(Arguments, frozen=True, forbid_unknown_fields=True):
+class CreateReset(Arguments, frozen=True):
     user: Line
     by: Line | None = None
 
 
-class PutStaff(Arguments, frozen=True, forbid_unknown_fields=True):
-    """``created_at`` comes from balancers alone: when the account was made."""
-
-    user: Line
-    rights: RightsOrNone
-    created_at: Instant = 0
-
-
-class GetInventory(Arguments, frozen=True, forbid_unknown_fields=True):
+class GetInventory(Arguments, frozen=True):
     """``all`` is for staff, here as in what follows: hidden items are there, too."""
 
     all: Flag = False
 
 
-class GetItem(Arguments, frozen=True, forbid_unknown_fields=True):
+class GetItem(Arguments, frozen=True):
     item: ItemId
     all: Flag = False
 
 
-class WatchInventory(Arguments, frozen=True, forbid_unknown_fields=True):
+class WatchInventory(Arguments, frozen=True):
     from_revision: Revision | None = None
     all: Flag = False
 
 
-class AddToCart(Arguments, frozen=True, forbid_unknown_fields=True):
-    """``unchecked`` comes from balancers alone: their copy of the catalogue lacks the
-    item, so that the inventory is to be asked whether there is one by now."""
-
-    item: ItemId
-    quantity: Quantity
-    unchecked: Flag = False
-
-
-class SetQuantity(Arguments, frozen=True, forbid_unknown_fields=True):
-    """A quantity of 0 removes; ``unchecked`` as in :class:`AddToCart`."""
-
-    item: ItemId
-    quantity: QuantityOrNone
-    unchecked: Flag = False
-
-
-class RemoveFromCart(Arguments, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-
-
-class CartItem(Arguments, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-    quantity: Quantity
-
-
-class MergeCart(Arguments, frozen=True, forbid_unknown_fields=True):
-    """``unchecked`` as in :class:`AddToCart`."""
-
-    items: Annotated[
-        tuple[CartItem, ...],
-        Meta(
-            min_length=1,
-            max_length=CART_LINES_MAX,
-            description=f"a list of 1 to {CART_LINES_MAX} of {{item, quantity}}",
-        ),
-    ]
-    unchecked: Flag = False
-
-
-class Contact(Arguments, frozen=True, forbid_unknown_fields=True):
+class Contact(Arguments, frozen=True):
     """Who gets an order."""
 
     name: Line | None = None
@@ -241,7 +195,7 @@ class Contact(Arguments, frozen=True, forbid_unknown_fields=True):
     note: Note | None = None
 
 
-class Checkout(Arguments, frozen=True, forbid_unknown_fields=True):
+class Checkout(Arguments, frozen=True):
     expected_total: Total | None = None
     version: Index | None = None
     contact: (
@@ -253,16 +207,16 @@ class Checkout(Arguments, frozen=True, forbid_unknown_fields=True):
     ) = None
 
 
-class ListOrders(Arguments, frozen=True, forbid_unknown_fields=True):
+class ListOrders(Arguments, frozen=True):
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
     before: OrderId | None = None
 
 
-class GetOrder(Arguments, frozen=True, forbid_unknown_fields=True):
+class GetOrder(Arguments, frozen=True):
     order: OrderId
 
 
-class FindOrders(Arguments, frozen=True, forbid_unknown_fields=True):
+class FindOrders(Arguments, frozen=True):
     """``refund`` asks for those that have to be paid back."""
 
     status: OrderStatus | None = None
@@ -276,162 +230,162 @@ class FindOrders(Arguments, frozen=True, forbid_unknown_fields=True):
     before: Mark | None = None
 
 
-class MarkOrder(Arguments, frozen=True, forbid_unknown_fields=True):
-    order: OrderId
-    delivery: Delivery
-    tracking: Tracking | None = None
-    note: Note | None = None
-    by: Line | None = None
-
-
-class CancelOrder(Arguments, frozen=True, forbid_unknown_fields=True):
-    order: OrderId
-    restock: Flag = True
-    reason: Note | None = None
-    by: Line | None = None
-
-
-class ConfirmPayment(Arguments, frozen=True, forbid_unknown_fields=True):
-    order: OrderId
-    amount: Total
-    reference: Line
-    by: Line | None = None
-
-
-class ConfirmRefund(Arguments, frozen=True, forbid_unknown_fields=True):
-    order: OrderId
-    note: Note | None = None
-    by: Line | None = None
-
-
-class WatchOrders(Arguments, frozen=True, forbid_unknown_fields=True):
+class WatchOrders(Arguments, frozen=True):
     after: Cursor | None = None
 
 
-class ListOrderEvents(Arguments, frozen=True, forbid_unknown_fields=True):
+class ListOrderEvents(Arguments, frozen=True):
     after: Cursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
 
 
-class CreateToken(Arguments, frozen=True, forbid_unknown_fields=True):
-    """``token`` comes from balancers alone: the hash of what they have drawn."""
-
-    name: TokenName
-    rights: Rights
-    days: Days = TOKEN_DAYS_DEFAULT
-    token: Hash | None = None
-
-
-class RemoveToken(Arguments, frozen=True, forbid_unknown_fields=True):
-    name: TokenName
-
-
-class ResumeReceiver(Arguments, frozen=True, forbid_unknown_fields=True):
+class ResumeReceiver(Arguments, frozen=True):
     name: Line
 
 
-class Detailed(Arguments, frozen=True, forbid_unknown_fields=True, kw_only=True):
-    """What is said of an item: what is left out stays as it is, what is empty goes."""
-
-    description: Description | None = None
-    category: Label | None = None
-    picture: Picture | None = None
-    hidden: Flag | None = None
-    tax: Tax | None = None
-    group: Label | None = None
-    option: Label | None = None
-
-
-class PutItem(Detailed, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-    name: ItemName
-    price: Price
-    stock: Stock
-    by: Line | None = None
-
-
-class ChangeItem(Detailed, frozen=True, forbid_unknown_fields=True):
-    """What is left out stays as it is."""
-
-    item: ItemId
-    name: ItemName | None = None
-    price: Price | None = None
-    stock: Stock | None = None
-    by: Line | None = None
-
-    def __post_init__(self) -> None:
-        if all(
-            getattr(self, name) is None
-            for name in self.__struct_fields__
-            if name not in ("item", "by")
-        ):
-            raise ValueError("name, price, stock or something else must be given")
-
-
-class RemoveItem(Arguments, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-    by: Line | None = None
-
-
-class UpdateInventory(Arguments, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-    quantity_change: QuantityChange
-    by: Line | None = None
-
-
-class ResetInventory(Arguments, frozen=True, forbid_unknown_fields=True):
-    by: Line | None = None
-
-
-class StagedItem(Detailed, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-    name: ItemName | None = None
-    price: Price | None = None
-    stock: Stock | None = None
-
-
-class StageItems(Arguments, frozen=True, forbid_unknown_fields=True):
-    """A part of a catalogue, which counts once ``import_items`` says so."""
-
-    batch: Batch
-    part: Part
-    items: Annotated[
-        tuple[StagedItem, ...],
-        Meta(
-            min_length=1,
-            max_length=STAGED_ITEMS_MAX,
-            description=f"a list of 1 to {STAGED_ITEMS_MAX} items",
-        ),
-    ]
-    by: Line | None = None
-
-
-class ImportItems(Arguments, frozen=True, forbid_unknown_fields=True):
-    """``replace`` takes out of the catalogue what is in none of the parts; ``check``
-    changes nothing."""
-
-    batch: Batch
-    parts: Parts
-    replace: Flag = False
-    check: Flag = False
-    by: Line | None = None
-
-
-class ListItems(Arguments, frozen=True, forbid_unknown_fields=True):
+class ListItems(Arguments, frozen=True):
     """All items after one, by id, with their descriptions."""
 
     after: ItemId | None = None
     by: Line | None = None
 
 
-class Cancel(Arguments, frozen=True, forbid_unknown_fields=True):
+class Cancel(Arguments, frozen=True):
     id: RequestId
+
+
+# --- Those that follow from commands -------------------------------------------------
+
+FORMS: Final[Mapping[str, Any]] = {
+    "item": ItemId,
+    "quantity": Quantity,
+    "name": ItemName,
+    "price": Price,
+    "stock": Stock,
+    "quantity_change": QuantityChange,
+    "description": Description,
+    "picture": Picture,
+    "tax": Tax,
+    "batch": Batch,
+    "part": Part,
+    "parts": Parts,
+    "order": OrderId,
+    "delivery": Delivery,
+    "tracking": Tracking,
+    "group_id": GroupId,
+    "created_at": Instant,
+    **dict.fromkeys(("category", "group", "option"), Label),
+    **dict.fromkeys(("note", "reason"), Note),
+    **dict.fromkeys(("by", "user", "reference"), Line),
+    **dict.fromkeys(
+        ("amount", "expected_total", "shipping", "shipping_free_from"), Total
+    ),
+    **dict.fromkeys(("index", "finished", "events"), Index),
+    **dict.fromkeys(("hidden", "restock", "replace", "check", "numbered"), Flag),
+}
+"""The form of a command's field, by its name.
+
+Commands have plain types: what a log holds stays readable when a bound changes.
+"""
+
+
+def of(
+    command: type[msgspec.Struct],
+    check: Callable[[Any], None] | None = None,
+    defaults: Mapping[str, object] | None = None,
+    **forms: Any,
+) -> type[Arguments]:
+    """Make the arguments of a command; what may be null there may be left out here.
+
+    Where the command notes unknown items they have ``unchecked``, from balancers alone:
+    their copy of the catalogue lacks an item, so that the inventory is to be asked.
+
+    :param check: raises ValueError, with a sentence for people, where they do not fit.
+    :param defaults: of fields that have none in the log.
+    :param forms: of fields that :data:`FORMS` lacks, or has otherwise.
+    """
+    required: list[tuple[str, Any]] = []
+    optional: list[tuple[str, Any, object]] = []
+    for field in msgspec.structs.fields(command):
+        name = field.name
+        if name in ("unknown_item", "unknown_items"):
+            optional.append(("unchecked", Flag, False))
+        elif name not in commands.KeyedCommand.__struct_fields__:
+            form = forms.get(name) or FORMS[name]
+            default = (defaults or {}).get(name, field.default)
+            if default is None or type(None) in get_args(field.type):
+                optional.append((name, form | None, None))
+            elif default is msgspec.NODEFAULT:
+                required.append((name, form))
+            else:
+                optional.append((name, form, default))
+    namespace: dict[str, Any] = {"__post_init__": check} if check else {}
+    if issubclass(command, commands.KeyedCommand):
+        namespace["logged_as"] = command
+    made = msgspec.defstruct(
+        command.__name__,
+        [*required, *optional],
+        bases=(Arguments,),
+        module=__name__,
+        namespace=namespace,
+    )
+    assert issubclass(made, Arguments)
+    return made
+
+
+def _list_of(part: type[msgspec.Struct], count_max: int, what: str) -> Any:
+    description = f"a list of 1 to {count_max} {what}"
+    bounds = Meta(min_length=1, max_length=count_max, description=description)
+    return Annotated[GenericAlias(tuple, (of(part), ...)), bounds]
+
+
+def _check_change(change: Any) -> None:
+    names = (name for name in change.__struct_fields__ if name not in ("item", "by"))
+    if all(getattr(change, name) is None for name in names):
+        raise ValueError("name, price, stock or something else must be given")
+
+
+def _check_lines(take: Any) -> None:
+    # The machine takes these for granted: it would stop on every replica.
+    if not 1 <= len(take.lines) <= CART_LINES_MAX:
+        raise ValueError(f"lines must be 1 to {CART_LINES_MAX}")
+    if len({line.item for line in take.lines}) != len(take.lines):
+        raise ValueError("lines must be of different items")
+    for line in take.lines:
+        try:
+            msgspec.convert(line.item, ItemId)
+            msgspec.convert(line.quantity, Quantity)
+        except msgspec.ValidationError:
+            raise ValueError("lines must be items and quantities") from None
+
+
+SetQuantity = of(commands.SetQuantity, quantity=QuantityOrNone)
+MergeCart = of(
+    commands.MergeCart,
+    items=_list_of(commands.CartItem, CART_LINES_MAX, "of {item, quantity}"),
+)
+ChangeItem = of(inventory_commands.ChangeItem, _check_change)
+StageItems = of(
+    inventory_commands.StageItems,
+    items=_list_of(inventory_commands.StagedItem, STAGED_ITEMS_MAX, "items"),
+)
+PutStaff = of(inventory_commands.PutStaff, rights=RightsOrNone)
+CreateToken = of(
+    inventory_commands.CreateToken,
+    defaults={"days": TOKEN_DAYS_DEFAULT, "token": None},
+    name=TokenName,
+    rights=Rights,
+    days=Days,
+    token=Hash,
+)
+RemoveToken = of(inventory_commands.RemoveToken, name=TokenName)
+Take = of(inventory_commands.Take, _check_lines, lines=tuple[TakeLine, ...], tax=Total)
 
 
 # --- Between replicas only -----------------------------------------------------------
 
 
-class Locate(Arguments, frozen=True, forbid_unknown_fields=True):
+class Locate(Arguments, frozen=True):
     """Where does ``username`` live? The directory answers ``{shard}`` or null."""
 
     username: Username
@@ -440,75 +394,29 @@ class Locate(Arguments, frozen=True, forbid_unknown_fields=True):
         _fold(self, self.username)
 
 
-class Assign(Locate, frozen=True, forbid_unknown_fields=True):
+class Assign(Locate, frozen=True):
     """Give ``username`` a home where it has none: ``{shard}``."""
 
 
-class FindItem(Arguments, frozen=True, forbid_unknown_fields=True):
+class FindItem(Arguments, frozen=True):
     item: ItemId
 
 
-class FindStaff(Arguments, frozen=True, forbid_unknown_fields=True):
+class FindStaff(Arguments, frozen=True):
     """What may a user do who is no operator, and whose account was made then?"""
 
     user: Username
     created_at: Instant
 
 
-class SetStock(Arguments, frozen=True, forbid_unknown_fields=True):
-    item: ItemId
-    stock: Stock
-
-
-class Take(Arguments, frozen=True, forbid_unknown_fields=True):
-    """A shard's checkout, to be decided by the inventory (commands.Take)."""
-
-    group_id: GroupId
-    index: Index
-    lines: tuple[TakeLine, ...]
-    finished: Index
-    expected_total: Total | None = None
-    numbered: Flag = False
-    shipping: Total | None = None
-    shipping_free_from: Total | None = None
-    tax: Total | None = None
-
-    def __post_init__(self) -> None:
-        # The machine takes these for granted: it would stop on every replica.
-        if not 1 <= len(self.lines) <= CART_LINES_MAX:
-            raise ValueError(f"lines must be 1 to {CART_LINES_MAX}")
-        if len({line.item for line in self.lines}) != len(self.lines):
-            raise ValueError("lines must be of different items")
-        for line in self.lines:
-            try:
-                msgspec.convert(line.item, ItemId)
-                msgspec.convert(line.quantity, Quantity)
-            except msgspec.ValidationError:
-                raise ValueError("lines must be items and quantities") from None
-
-
-class TakeBack(Arguments, frozen=True, forbid_unknown_fields=True):
-    """A cancelled order's lines go back into stock."""
-
-    group_id: GroupId
-    index: Index
-
-
-class PlaceEvents(Arguments, frozen=True, forbid_unknown_fields=True):
-    """A shard has so many events, which are to have their places in the feed."""
-
-    group_id: GroupId
-    events: Index
-
-
-class ListPlaces(Arguments, frozen=True, forbid_unknown_fields=True):
+class ListPlaces(Arguments, frozen=True):
     """Which events have the places after one?"""
 
     after: Cursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
 
 
-class ListEvents(Arguments, frozen=True, forbid_unknown_fields=True):
+class ListEvents(Arguments, frozen=True):
     """A shard's events with numbers above one, up to another."""
 
     group_id: GroupId
@@ -516,17 +424,17 @@ class ListEvents(Arguments, frozen=True, forbid_unknown_fields=True):
     through: Index
 
 
-class TakeCopy(Arguments, frozen=True, forbid_unknown_fields=True):
+class TakeCopy(Arguments, frozen=True):
     """Begin a copy of the group's tables, or ask whether it is made."""
 
     copy: Hash
 
 
-class ReadCopy(TakeCopy, frozen=True, forbid_unknown_fields=True):
+class ReadCopy(TakeCopy, frozen=True):
     part: Index
 
 
-class Supervise(Arguments, frozen=True, forbid_unknown_fields=True):
+class Supervise(Arguments, frozen=True):
     """A command for the supervisor of the process that runs this replica.
 
     :ivar target: who is to lead, for ``transfer``.
@@ -542,19 +450,19 @@ class Supervise(Arguments, frozen=True, forbid_unknown_fields=True):
 # --- At the console only -------------------------------------------------------------
 
 
-class ControlReplica(Arguments, frozen=True, forbid_unknown_fields=True):
+class ControlReplica(Arguments, frozen=True):
     replica: ReplicaName
     command: ControlCommand
 
 
-class Transfer(Arguments, frozen=True, forbid_unknown_fields=True):
+class Transfer(Arguments, frozen=True):
     """Have ``to`` lead its group."""
 
     group: GroupName
     to: ReplicaName
 
 
-class GetLog(Arguments, frozen=True, forbid_unknown_fields=True):
+class GetLog(Arguments, frozen=True):
     replica: ReplicaName
     lines: LogLines = LOG_LINES_DEFAULT
 
@@ -595,7 +503,7 @@ def fields_of(form: Any) -> dict[str, Any]:
     """The forms of an object's fields; nothing where a form is no object's."""
     for part in get_args(form):
         if isinstance(part, type) and issubclass(part, Arguments):
-            return get_type_hints(part, include_extras=True)
+            return {each.name: each.type for each in msgspec.structs.fields(part)}
         if inner := fields_of(part):
             return inner
     return {}

@@ -1,265 +1,558 @@
-"""Every call, defined once: its name, its arguments, who may ask, what comes back."""
+"""Every call, defined once: its name, its arguments, who may ask, what comes back.
+
+The line protocol, HTTP with its description, WebSockets, the router, the logs and the
+tables of the documentation all go by this.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import Any, Final, Literal, get_type_hints
+from typing import Final
 
 import msgspec
 
 from cartnet.errors import Refused
+from cartnet.shop import answers as shop
 from cartnet.shop import commands, inventory_commands
-from cartnet.shop.commands import KeyedCommand
-from cartnet.shop.inventory_commands import TakeLine
-from cartnet.shop.staff import Right
-from cartnet.wire import arguments
-from cartnet.wire.arguments import TRUSTED_FIELDS, Arguments, Take, described, fields_of
-from cartnet.wire.exact import NotJson, read_exactly
+from cartnet.wire import answers, arguments
+from cartnet.wire.arguments import Arguments
+from cartnet.wire.call import Call, Via, by_name
 from cartnet.wire.shown import shown
 
-Asker = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
-"""Who may ask: shoppers have carts; staff is the operator, and whoever has a token with
-the right for the call; a user is a shopper or staff; and a replica any process that has
-proved the cluster's secret."""
-
-_SECRET_FIELDS: Final = frozenset({"password", "new_password", "reset_token"})
-
-
-@dataclass(eq=False)
-class Call:
-    """One call: what the line protocol, HTTP, WebSockets and all groups know of it.
-
-    :ivar arguments: their struct.
-    :ivar asker: who may ask.
-    :ivar reads: it changes nothing, and its answer may be ``stale``.
-    :ivar large: its answer may fill a line.
-    :ivar command: what the log is given, of arguments of the same names.
-    :ivar right: what staff needs for it.
-    """
-
-    name: str
-    arguments: type[Arguments]
-    asker: Asker
-    reads: bool = False
-    large: bool = False
-    command: type[KeyedCommand] | None = None
-    right: Right | None = None
-
-    def __post_init__(self) -> None:
-        hints = get_type_hints(self.arguments, include_extras=True)
-        fields = msgspec.structs.fields(self.arguments)
-        self._forms = {each.name: hints[each.name] for each in fields}
-        optional = (each for each in fields if not each.required)
-        self._optional = {each.name: each.default for each in optional}
-        self._required_count = len(self._forms) - len(self._optional)
-        self._has_trusted_fields = not TRUSTED_FIELDS.isdisjoint(self._forms)
-        self._decode = msgspec.json.Decoder(self.arguments).decode
-        fields_kept = self.command.__struct_fields__ if self.command else ()
-        self._kept = [name for name in fields_kept if name in self._forms]
-
-    def decode(self, line: bytes, *, trusted: bool) -> Arguments:
-        """Check arguments, as :func:`decode_arguments` says: quickly, else exactly."""
-        if b"\\" not in line:
-            try:
-                decoded: Arguments = self._decode(line)
-            except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
-                pass
-            else:
-                # As many colons as fields are present: no key stands twice.
-                colons = line.count(b":")
-                if colons == self._required_count:
-                    return decoded
-                may_have_all = trusted or not self._has_trusted_fields
-                if may_have_all and colons == self._present_count(decoded):
-                    return decoded
-        return self._decode_exactly(line, trusted)
-
-    def commanded(
-        self, session: str | None, key: str | None, args: Arguments
-    ) -> KeyedCommand:
-        """Make what the log is given; ``session`` is as the log knows it."""
-        assert self.command is not None, "others say themselves what to do"
-        return self.command(session, key, *[getattr(args, name) for name in self._kept])
-
-    def _present_count(self, decoded: Arguments) -> int:
-        """How many fields were certainly present, those of lines included."""
-        count = self._required_count
-        for name, default in self._optional.items():
-            count += getattr(decoded, name) != default
-        if isinstance(decoded, Take):
-            count += len(TakeLine.__struct_fields__) * len(decoded.lines)
-        return count
-
-    def _decode_exactly(self, line: bytes, trusted: bool) -> Arguments:
-        try:
-            exact = read_exactly(line)
-        except NotJson as error:
-            raise Refused("bad_request", f"args is not JSON: {error}") from None
-        if exact.fault is not None:
-            raise Refused("bad_request", exact.fault)
-        given = exact.value
-        if not isinstance(given, dict):
-            raise Refused("bad_request", f"args must be an object, not {shown(given)}")
-        forms = self._forms
-        if not trusted:
-            forms = {name: forms[name] for name in forms.keys() - TRUSTED_FIELDS}
-        complaint = self._complaint(given, forms)
-        if complaint is not None:
-            raise Refused("bad_request", complaint)
-        try:
-            return msgspec.convert(given, self.arguments)
-        except msgspec.ValidationError as error:
-            # Only the struct's own checks are left, and they speak to people.
-            raise Refused("bad_request", str(error)) from None
-
-    def _complaint(self, given: dict[str, Any], forms: dict[str, Any]) -> str | None:
-        for name in given:
-            if name not in forms:
-                known = ", ".join(n for n in self._forms if n in forms) or "none"
-                return f"{self.name} has no argument {shown(name)}; it takes: {known}"
-        for name in (name for name in self._forms if name in forms):
-            if name not in given:
-                if name not in self._optional:
-                    form = described(forms[name])
-                    return f"{name} is missing; it must be {form}"
-                continue
-            try:
-                msgspec.convert(given[name], forms[name])
-            except msgspec.ValidationError:
-                return _wrong(name, given[name], forms[name])
-        return None
-
-
-def _wrong(name: str, value: Any, form: Any) -> str:
-    """Say what would be right: of an object that is wrong, in the first such field."""
-    if isinstance(value, dict) and (inner := fields_of(form)):
-        for field in value:
-            if field not in inner:
-                known = ", ".join(inner)
-                return f"{name} has no field {shown(field)}; it takes: {known}"
-            try:
-                msgspec.convert(value[field], inner[field])
-            except msgspec.ValidationError:
-                return _wrong(f"{name}.{field}", value[field], inner[field])
-    wrong = f"{name} must be {described(form)}"
-    return wrong if name in _SECRET_FIELDS else f"{wrong}, not {shown(value)}"
-
-
-def _shopping(command: type[KeyedCommand], arguments: type[Arguments]) -> Call:
-    return Call(command.call, arguments, "shopper", command=command)
-
-
-def _stocking(command: type[KeyedCommand], arguments: type[Arguments]) -> Call:
-    return Call(
-        command.call, arguments, "staff", large=True, command=command, right="catalogue"
-    )
-
-
-def _importing(command: type[KeyedCommand], arguments: type[Arguments]) -> Call:
-    return Call(command.call, arguments, "staff", command=command, right="catalogue")
-
-
-def _handling(
-    command: type[KeyedCommand],
-    arguments: type[Arguments],
-    asker: Asker = "staff",
-    right: Right = "orders",
-) -> Call:
-    return Call(command.call, arguments, asker, command=command, right=right)
-
-
-def _by_name(*calls: Call) -> Mapping[str, Call]:
-    return {call.name: call for call in calls}
-
-
-CALLS: Final = _by_name(
-    Call("create_account", arguments.CreateAccount, "anyone"),
-    Call("create_guest", arguments.Nothing, "anyone"),
-    Call("login", arguments.Login, "anyone"),
-    Call("logout", arguments.Nothing, "user"),
+SHOPPING: Final = by_name(
+    Call(
+        "create_account",
+        arguments.CreateAccount,
+        "anyone",
+        "Create an account",
+        answers.Account,
+        http="POST /accounts 201",
+        refusals=("username_taken", "rate_limited", "conflict"),
+    ),
+    Call(
+        "create_guest",
+        arguments.Nothing,
+        "anyone",
+        "Shop without an account: gives a session, as `login` does",
+        answers.GuestSession,
+        http="POST /session/guest 201",
+        refusals=("forbidden", "rate_limited"),
+    ),
+    Call(
+        "login",
+        arguments.Login,
+        "anyone",
+        "Log in: returns the session's token, which HTTP also sets as a cookie",
+        answers.Session,
+        http="POST /session",
+        refusals=("unauthenticated", "rate_limited"),
+    ),
+    Call("logout", arguments.Nothing, "user", "Log out", http="DELETE /session"),
     # A browser without a session may ask, and hears that it has none.
-    Call("whoami", arguments.Nothing, "anyone", reads=True),
-    Call("get_rights", arguments.Nothing, "user"),
-    Call("change_password", arguments.ChangePassword, "user"),
-    Call("request_reset", arguments.RequestReset, "anyone"),
-    Call("reset_password", arguments.ResetPassword, "anyone"),
-    Call("create_reset", arguments.CreateReset, "staff", right="customers"),
-    Call("get_account", arguments.OfAccount, "user", right="customers"),
-    Call("change_account", arguments.ChangeAccount, "user", right="customers"),
-    Call("end_sessions", arguments.OfAccount, "user", right="customers"),
-    Call("delete_account", arguments.DeleteAccount, "user", right="customers"),
-    Call("get_inventory", arguments.GetInventory, "anyone", reads=True, large=True),
-    Call("get_item", arguments.GetItem, "anyone", reads=True),
-    Call("watch_inventory", arguments.WatchInventory, "anyone"),
-    Call("get_cart", arguments.Nothing, "shopper", reads=True),
-    _shopping(commands.AddToCart, arguments.AddToCart),
-    _shopping(commands.SetQuantity, arguments.SetQuantity),
-    _shopping(commands.RemoveFromCart, arguments.RemoveFromCart),
-    _shopping(commands.MergeCart, arguments.MergeCart),
-    Call("checkout", arguments.Checkout, "shopper"),
-    Call("list_orders", arguments.ListOrders, "shopper", reads=True, large=True),
-    Call("get_order", arguments.GetOrder, "user", reads=True, right="orders"),
-    _handling(commands.CancelOrder, arguments.CancelOrder, "user"),
+    Call(
+        "whoami",
+        arguments.Nothing,
+        "anyone",
+        "Whose session this is",
+        answers.Whoami,
+        http="GET /session",
+        via="session",
+        reads=True,
+    ),
+    Call(
+        "get_inventory",
+        arguments.GetInventory,
+        "anyone",
+        "All items by id, with their prices and stock",
+        answers.Items,
+        http="GET /inventory",
+        reads=True,
+        large=True,
+    ),
+    Call(
+        "get_item",
+        arguments.GetItem,
+        "anyone",
+        "An item, with what its page says of it",
+        answers.ShownItem,
+        http="GET /items/{item}",
+        refusals=("not_found",),
+        reads=True,
+    ),
+    Call(
+        "watch_inventory",
+        arguments.WatchInventory,
+        "anyone",
+        "Follow the inventory, by events. Over 32 watches are `overloaded`",
+        refusals=("overloaded",),
+    ),
+    Call(
+        "get_cart",
+        arguments.Nothing,
+        "shopper",
+        "The cart",
+        answers.PricedCart,
+        http="GET /cart",
+        via="session",
+        reads=True,
+    ),
+    Call(
+        "add_to_cart",
+        arguments.of(commands.AddToCart),
+        "shopper",
+        "Add to the cart; an item already there accumulates",
+        answers.PricedCart,
+        http="POST /cart/items",
+        refusals=("not_found", "conflict", "too_large"),
+    ),
+    Call(
+        "set_quantity",
+        arguments.SetQuantity,
+        "shopper",
+        "Set an item's quantity; 0 removes it",
+        answers.PricedCart,
+        http="PUT /cart/items/{item}",
+        refusals=("not_found", "conflict", "too_large"),
+    ),
+    Call(
+        "remove_from_cart",
+        arguments.of(commands.RemoveFromCart),
+        "shopper",
+        "Remove an item from the cart",
+        answers.PricedCart,
+        http="DELETE /cart/items/{item}",
+        refusals=("conflict",),
+        via="session",
+    ),
+    Call(
+        "merge_cart",
+        arguments.MergeCart,
+        "shopper",
+        "Put all of some items into the cart, or none",
+        answers.PricedCart,
+        http="POST /cart/merge",
+        refusals=("not_found", "conflict", "too_large"),
+    ),
+    Call(
+        "checkout",
+        arguments.Checkout,
+        "shopper",
+        "Order what is in the cart: all of it, or nothing. `version` is of the cart"
+        " that the shopper sees; `too_large` is more than may be unpaid",
+        answers.PlacedOrder,
+        http="POST /checkout 201",
+        refusals=(
+            "out_of_stock",
+            "price_changed",
+            "cart_changed",
+            "empty_cart",
+            "conflict",
+            "too_large",
+        ),
+    ),
+    Call(
+        "list_orders",
+        arguments.ListOrders,
+        "shopper",
+        "Orders, newest first. `next` is an id for `before`, or null",
+        answers.OrdersPage,
+        http="GET /orders",
+        refusals=("not_found",),
+        via="session",
+        reads=True,
+        large=True,
+    ),
+    Call(
+        "get_order",
+        arguments.GetOrder,
+        "user",
+        "One order",
+        answers.PlacedOrder,
+        http="GET /orders/{id=order}",
+        refusals=("not_found",),
+        right="orders",
+        reads=True,
+    ),
+    Call(
+        "cancel_order",
+        arguments.of(commands.CancelOrder),
+        "user",
+        "Cancel an order, or take back one that was shipped; its stock is back then."
+        " Shoppers cancel what is unpaid",
+        answers.PlacedOrder,
+        http="POST /orders/{id=order}/cancel",
+        refusals=("not_found", "conflict"),
+        right="orders",
+    ),
+    Call(
+        "get_shop",
+        arguments.Nothing,
+        "anyone",
+        "The shop's name, and what it asks for. `mail` is whether it mails links to"
+        " new passwords",
+        answers.ShopInfo,
+        http="GET /shop",
+    ),
+    Call(
+        "cancel",
+        arguments.Cancel,
+        "anyone",
+        "End the watch with this `id`; nothing follows on it",
+        refusals=("not_found",),
+    ),
+    Call("ping", arguments.Nothing, "anyone", "Do nothing"),
+    Call(
+        "status",
+        arguments.Nothing,
+        "anyone",
+        "The replica's state; at replica ports only",
+        answers.OwnState,
+    ),
+    Call(
+        "heartbeat",
+        arguments.Nothing,
+        "anyone",
+        "Only `replica`, `term`, `role` and `leader`; at replica ports only",
+        answers.OwnState,
+    ),
+)
+
+ACCOUNTS: Final = by_name(
+    Call(
+        "get_rights",
+        arguments.Nothing,
+        "user",
+        "What whoever asks may do besides shopping",
+        answers.MyRights,
+        http="GET /session/rights",
+    ),
+    Call(
+        "get_account",
+        arguments.OfAccount,
+        "user",
+        "An account; staff names whose. `sessions` is how many it has",
+        answers.OwnAccount,
+        http="GET /account",
+        refusals=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "change_account",
+        arguments.ChangeAccount,
+        "user",
+        "Set where an account gets its mail. Null takes the address away",
+        answers.OwnAccount,
+        http="PATCH /account",
+        refusals=("not_found", "rate_limited", "unauthenticated"),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "change_password",
+        arguments.ChangePassword,
+        "user",
+        "Set another password, which ends the account's other sessions",
+        answers.OwnAccount,
+        http="POST /account/password",
+        refusals=("rate_limited", "conflict", "unauthenticated"),
+    ),
+    Call(
+        "end_sessions",
+        arguments.OfAccount,
+        "user",
+        "Log an account out everywhere",
+        http="POST /account/sessions/end",
+        refusals=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "delete_account",
+        arguments.DeleteAccount,
+        "user",
+        "Forget an account; its orders stay, without its user. A `conflict` while"
+        " orders are under way",
+        http="DELETE /account",
+        refusals=("not_found", "conflict", "rate_limited"),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "request_reset",
+        arguments.RequestReset,
+        "anyone",
+        "Have a link mailed that sets an account's password. The answer is the same"
+        " without such an account; `forbidden` where the shop sends no mail",
+        http="POST /password-reset",
+        refusals=("rate_limited", "forbidden"),
+    ),
+    Call(
+        "reset_password",
+        arguments.ResetPassword,
+        "anyone",
+        "Set an account's password by a link, which ends all sessions. `reset_token`"
+        " is the link's end",
+        http="PUT /password-reset",
+        refusals=("not_found", "rate_limited"),
+    ),
+    Call(
+        "create_reset",
+        arguments.CreateReset,
+        "staff",
+        "Make a link that sets an account's password, for the staff to pass on",
+        answers.ResetLink,
+        http="POST /password-reset/link",
+        refusals=("not_found",),
+        via="account",
+        right="customers",
+    ),
+)
+
+CATALOGUE: Final = by_name(
+    Call(
+        "put_item",
+        arguments.of(inventory_commands.PutItem),
+        "staff",
+        "Add an item, or set its name, price and stock, and what else is given",
+        answers.Items,
+        http="PUT /inventory/{item}",
+        refusals=("conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "change_item",
+        arguments.ChangeItem,
+        "staff",
+        "Set only what is given of an item. So it need not touch stock that is being"
+        " sold; an empty text takes a field away",
+        answers.Items,
+        http="PATCH /inventory/{item}",
+        refusals=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "remove_item",
+        arguments.of(inventory_commands.RemoveItem),
+        "staff",
+        "Remove an item",
+        answers.Items,
+        http="DELETE /inventory/{item}",
+        refusals=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "update_inventory",
+        arguments.of(inventory_commands.ChangeStock),
+        "staff",
+        "Add to an item's stock. Below zero is a `conflict`",
+        answers.Items,
+        refusals=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "reset_inventory",
+        arguments.of(inventory_commands.ResetInventory),
+        "staff",
+        "Go back to the items A, B and C, 100 of each",
+        answers.Items,
+        http="POST /inventory/reset",
+        refusals=("conflict",),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "list_items",
+        arguments.ListItems,
+        "staff",
+        "All items with their descriptions, some at a time. Hidden ones too; `after`"
+        " is an item's id",
+        shop.DescribedItems,
+        http="GET /items",
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "stage_items",
+        arguments.StageItems,
+        "staff",
+        "Send a part of a catalogue, which does not count yet. `items` are arguments"
+        " of `change_item`",
+        shop.Staged,
+        http="POST /imports/{batch}/parts",
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "import_items",
+        arguments.of(inventory_commands.ImportItems),
+        "staff",
+        "Have all parts of a catalogue count, or none. `replace` removes items that"
+        " it lacks; `check` changes nothing",
+        shop.Imported,
+        http="POST /imports/{batch}",
+        refusals=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+)
+
+ORDERS: Final = by_name(
     Call(
         "find_orders",
         arguments.FindOrders,
         "staff",
+        "All customers' orders, newest first. `text` is an order's number, id,"
+        " tracking number or payment reference, or part of a name or an address;"
+        " `refund` asks for what is to be paid back",
+        answers.OrdersPage,
+        http="GET /orders/search",
+        refusals=("not_found",),
+        right="orders",
         large=True,
+    ),
+    Call(
+        "mark_order",
+        arguments.of(commands.MarkOrder),
+        "staff",
+        "Say how far an order is on its way",
+        answers.PlacedOrder,
+        http="POST /orders/{id=order}/mark",
+        refusals=("not_found", "conflict"),
+        via="order",
         right="orders",
     ),
-    _handling(commands.MarkOrder, arguments.MarkOrder),
-    _handling(commands.ConfirmPayment, arguments.ConfirmPayment, right="payments"),
-    _handling(commands.ConfirmRefund, arguments.ConfirmRefund, right="payments"),
-    Call("watch_orders", arguments.WatchOrders, "staff", right="orders"),
+    Call(
+        "confirm_payment",
+        arguments.of(commands.ConfirmPayment),
+        "staff",
+        "An order was paid: places it, or notes what is to be paid back. The answer"
+        " is the order as it was then",
+        answers.PlacedOrder,
+        http="POST /orders/{id=order}/payment",
+        refusals=("not_found", "conflict"),
+        via="order",
+        right="payments",
+    ),
+    Call(
+        "confirm_refund",
+        arguments.of(commands.ConfirmRefund),
+        "staff",
+        "What was paid for an order has been paid back",
+        answers.PlacedOrder,
+        http="POST /orders/{id=order}/refund",
+        refusals=("not_found", "conflict"),
+        via="order",
+        right="payments",
+    ),
+    Call(
+        "watch_orders",
+        arguments.WatchOrders,
+        "staff",
+        "Follow what becomes of all orders, by events with `cursor` and `order`",
+        refusals=("not_found",),
+        right="orders",
+    ),
     Call(
         "list_order_events",
         arguments.ListOrderEvents,
         "staff",
+        "What has become of all orders, each change once, in one order",
+        shop.OrderEvents,
+        http="GET /orders/events",
+        refusals=("not_found",),
+        right="orders",
         large=True,
+    ),
+    Call(
+        "list_receivers",
+        arguments.Nothing,
+        "staff",
+        "Who gets the events of orders",
+        answers.Receivers,
+        http="GET /receivers",
+        via="inventory",
         right="orders",
     ),
-    _stocking(inventory_commands.PutItem, arguments.PutItem),
-    _stocking(inventory_commands.ChangeItem, arguments.ChangeItem),
-    _stocking(inventory_commands.RemoveItem, arguments.RemoveItem),
-    _stocking(inventory_commands.ChangeStock, arguments.UpdateInventory),
-    _stocking(inventory_commands.ResetInventory, arguments.ResetInventory),
-    _importing(inventory_commands.StageItems, arguments.StageItems),
-    _importing(inventory_commands.ImportItems, arguments.ImportItems),
-    Call("list_items", arguments.ListItems, "staff", large=True, right="catalogue"),
     Call(
-        "put_staff", arguments.PutStaff, "operator", command=inventory_commands.PutStaff
+        "resume_receiver",
+        arguments.ResumeReceiver,
+        "staff",
+        "Try a receiver again that was stopped",
+        answers.Receivers,
+        http="POST /receivers/{name}/resume",
+        refusals=("not_found",),
+        via="inventory",
+        right="orders",
     ),
-    Call("list_staff", arguments.Nothing, "operator"),
     Call(
         "create_token",
         arguments.CreateToken,
         "operator",
-        command=inventory_commands.CreateToken,
+        "Let a program in, with some rights, for some days",
+        answers.NewToken,
+        http="POST /tokens 201",
+        refusals=("conflict",),
     ),
-    Call("list_tokens", arguments.Nothing, "operator"),
+    Call(
+        "list_tokens",
+        arguments.Nothing,
+        "operator",
+        "Programs' tokens",
+        shop.Tokens,
+        http="GET /tokens",
+        via="session",
+    ),
     Call(
         "remove_token",
         arguments.RemoveToken,
         "operator",
-        command=inventory_commands.RemoveToken,
+        "Let a program in no more",
+        shop.Tokens,
+        http="DELETE /tokens/{name}",
+        refusals=("not_found",),
+        via="session",
     ),
-    Call("list_receivers", arguments.Nothing, "staff", right="orders"),
-    Call("resume_receiver", arguments.ResumeReceiver, "staff", right="orders"),
-    Call("get_shop", arguments.Nothing, "anyone"),
-    Call("cancel", arguments.Cancel, "anyone"),
-    Call("ping", arguments.Nothing, "anyone"),
-    Call("status", arguments.Nothing, "anyone"),
-    Call("heartbeat", arguments.Nothing, "anyone"),
+    Call(
+        "put_staff",
+        arguments.PutStaff,
+        "operator",
+        "Let a shopper do some of what the operator does, or nothing. With empty"
+        " `rights` they are no staff any more",
+        shop.Staff,
+        http="PUT /staff/{user}",
+        refusals=("not_found", "too_large"),
+    ),
+    Call(
+        "list_staff",
+        arguments.Nothing,
+        "operator",
+        "Shoppers with rights",
+        shop.Staff,
+        http="GET /staff",
+        via="session",
+    ),
+)
+
+INTERNAL: Final = by_name(
     Call("locate", arguments.Locate, "replica", reads=True),
     Call("assign", arguments.Assign, "replica"),
     Call("find_item", arguments.FindItem, "replica", reads=True),
     Call("find_staff", arguments.FindStaff, "replica", reads=True),
-    Call("set_stock", arguments.SetStock, "replica"),
+    Call("set_stock", arguments.of(inventory_commands.SetStock), "replica"),
     Call("reset_operator_password", arguments.Nothing, "replica"),
     Call("take", arguments.Take, "replica"),
-    Call("take_back", arguments.TakeBack, "replica"),
-    Call("place_events", arguments.PlaceEvents, "replica"),
+    Call("take_back", arguments.of(inventory_commands.TakeBack), "replica"),
+    Call("place_events", arguments.of(inventory_commands.PlaceEvents), "replica"),
     Call("list_places", arguments.ListPlaces, "replica"),
     Call("watch_places", arguments.Nothing, "replica"),
     Call("list_events", arguments.ListEvents, "replica", reads=True, large=True),
@@ -269,17 +562,9 @@ CALLS: Final = _by_name(
     Call("take_copy", arguments.TakeCopy, "replica"),
     Call("read_copy", arguments.ReadCopy, "replica"),
 )
-"""The calls of the line protocol."""
 
-CONSOLE_CALLS: Final = _by_name(
-    Call("watch_cart", arguments.Nothing, "shopper"),
-    Call("watch_cluster", arguments.Nothing, "staff", right="cluster"),
-    Call("get_cluster", arguments.Nothing, "staff", right="cluster"),
-    Call("control_replica", arguments.ControlReplica, "staff", right="cluster"),
-    Call("transfer", arguments.Transfer, "staff", right="cluster"),
-    Call("get_log", arguments.GetLog, "staff", right="cluster"),
-)
-"""What the console answers besides."""
+CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | INTERNAL
+"""The calls of the line protocol."""
 
 READS: Final = frozenset(name for name, call in CALLS.items() if call.reads)
 LARGE: Final = frozenset(name for name, call in CALLS.items() if call.large)
@@ -290,17 +575,19 @@ STAFF_WRITES: Final = frozenset(
 )
 
 
-def decode_arguments(
-    call: str, raw: msgspec.Raw, *, trusted: bool, console: bool = False
-) -> Arguments:
+def writes_via(via: Via) -> list[str]:
+    """Name the calls that come this way, and are a command of the log as they are."""
+    return [name for name, call in CALLS.items() if call.via == via and call.command]
+
+
+def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
     """Check a call's arguments.
 
     :param trusted: whether the caller proved the cluster's secret.
-    :param console: whether it is the console that was called.
     :raises Refused: ``bad_request``, with a sentence that names the argument, what was
         wrong and what would be right; ``forbidden`` for a replica's call.
     """
-    found = (CONSOLE_CALLS.get(call) if console else None) or CALLS.get(call)
+    found = CALLS.get(call)
     if found is None:
         raise Refused("bad_request", f"there is no call {shown(call)}")
     if found.asker == "replica" and not trusted:

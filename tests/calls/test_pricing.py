@@ -6,9 +6,10 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
-from cartnet.calls.pricing import PricedCart, priced
+from cartnet.calls.pricing import priced
 from cartnet.shop.answers import Cart, CartLine, Item
 from cartnet.topology.shop import Shop, Terms
+from cartnet.wire.answers import PricedCart
 from tests import examples
 from tests.calls import shop
 from tests.calls.test_shard import ShardTestCase

@@ -11,6 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.calls.answering import Asked
 from cartnet.console.calls import ConsoleCalls
+from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.console.operators import Operators
 from cartnet.errors import Refused
 from cartnet.limits import (
@@ -20,7 +21,6 @@ from cartnet.limits import (
     STRANGERS_LINES_PER_MINUTE_MAX,
 )
 from cartnet.replica.ports import Sink, Subscription, Watching
-from cartnet.wire.definitions import CONSOLE_CALLS
 from tests.calls.balancing import REQUEST_TIMEOUT, Balancing, Visitor, request_for
 from tests.client.scripted import error, ok
 from tests.replica.listening import logger

@@ -9,11 +9,12 @@ from typing import Any
 import jsonschema_rs
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.console.file_routes import FILE_ROUTES
 from cartnet.console.openapi import document
 from cartnet.console.routes import PREFIX, ROUTES
 from cartnet.wire.arguments import TRUSTED_FIELDS
-from cartnet.wire.definitions import CALLS, CONSOLE_CALLS
+from cartnet.wire.definitions import CALLS
 from tests.console.shopping import PASSWORD, Shopping, asset_folder
 
 SAMPLES = {
@@ -86,7 +87,7 @@ class DocumentTests(SynchronousTestCase):
         asked = [*CALLS.values(), *CONSOLE_CALLS.values()]
         calls = {each.name for each in asked if each.asker != "replica"} - NOT_BY_HTTP
 
-        self.assertEqual(sorted(route.call for route in ROUTES), sorted(calls))
+        self.assertEqual(sorted(route.call.name for route in ROUTES), sorted(calls))
 
     def test_every_operation_answers(self) -> None:
         """Each documented operation is served, as documented: status, headers, body."""
@@ -129,8 +130,8 @@ class DocumentTests(SynchronousTestCase):
                 content = operation["requestBody"]["content"]["application/json"]
                 self.assertIs(content["schema"]["additionalProperties"], False)
                 named |= content["schema"]["properties"].keys()
-            arguments = set(route.arguments.__struct_fields__) - TRUSTED_FIELDS
-            self.assertEqual(named, arguments, route.call)
+            arguments = set(route.call.arguments.__struct_fields__) - TRUSTED_FIELDS
+            self.assertEqual(named, arguments, route.call.name)
 
     def test_sessions(self) -> None:
         """What needs a session says so, and is refused without one."""

@@ -10,7 +10,7 @@ from decimal import Decimal
 from html import escape
 
 from cartnet.sheets.reading import Reading, Wishes, read
-from cartnet.wire.arguments import StagedItem
+from cartnet.shop.inventory_commands import StagedItem
 
 Cells = Sequence[Sequence[str | Decimal]]
 

@@ -18,7 +18,7 @@ from cartnet.limits import (
 from cartnet.sheets.heads import columns_of
 from cartnet.sheets.reading import Wishes, read
 from cartnet.sheets.refusal import Unreadable
-from cartnet.wire.arguments import StagedItem
+from cartnet.shop.inventory_commands import StagedItem
 from tests.sheets.files import excel, items, libreoffice, reading, table
 
 CLEAN = [

@@ -11,7 +11,7 @@ from cartnet.sheets.planning import plan
 from cartnet.sheets.reading import Reading
 from cartnet.sheets.writing import rows_of
 from cartnet.shop.answers import DescribedItem
-from cartnet.wire.arguments import StagedItem as Item
+from cartnet.shop.inventory_commands import StagedItem as Item
 from tests.sheets.files import reading
 
 EXPORTS = Path(__file__).with_name("exports")

@@ -16,7 +16,7 @@ from cartnet.limits import (
 )
 from cartnet.shop.inventory_commands import TakeLine
 from cartnet.wire import arguments
-from cartnet.wire.definitions import decode_arguments
+from cartnet.wire.definitions import CALLS, decode_arguments
 
 
 def decode(call: str, args: Any, *, trusted: bool = False) -> Any:
@@ -39,11 +39,11 @@ class GoodArgumentsTests(SynchronousTestCase):
             ("watch_inventory", {}, a.WatchInventory()),
             ("watch_inventory", {"from_revision": None}, a.WatchInventory()),
             ("watch_inventory", {"from_revision": 0}, a.WatchInventory(0)),
-            ("add_to_cart", {"item": "A", "quantity": 1}, a.AddToCart("A", 1)),
+            ("add_to_cart", {"item": "A", "quantity": 1}, CALLS["add_to_cart"].arguments("A", 1)),
             ("add_to_cart", {"item": "a.B_-9" * 5, "quantity": QUANTITY_MAX},
-             a.AddToCart("a.B_-9" * 5, QUANTITY_MAX)),
+             CALLS["add_to_cart"].arguments("a.B_-9" * 5, QUANTITY_MAX)),
             ("set_quantity", {"item": "A", "quantity": 0}, a.SetQuantity("A", 0)),
-            ("remove_from_cart", {"item": "A"}, a.RemoveFromCart("A")),
+            ("remove_from_cart", {"item": "A"}, CALLS["remove_from_cart"].arguments("A")),
             ("checkout", {}, a.Checkout()),
             ("checkout", {"expected_total": 0}, a.Checkout(0)),
             ("list_orders", {}, a.ListOrders()),
@@ -52,10 +52,10 @@ class GoodArgumentsTests(SynchronousTestCase):
             ("get_order", {"order": "g:7"}, a.GetOrder("g:7")),
             ("put_item", {"item": "A", "name": 'Tea: "é"', "price": PRICE_MAX,
                           "stock": STOCK_MAX},
-             a.PutItem("A", 'Tea: "é"', PRICE_MAX, STOCK_MAX)),
-            ("remove_item", {"item": "A"}, a.RemoveItem("A")),
+             CALLS["put_item"].arguments("A", 'Tea: "é"', PRICE_MAX, STOCK_MAX)),
+            ("remove_item", {"item": "A"}, CALLS["remove_item"].arguments("A")),
             ("update_inventory", {"item": "A", "quantity_change": -5},
-             a.UpdateInventory("A", -5)),
+             CALLS["update_inventory"].arguments("A", -5)),
             ("cancel", {"id": "x"}, a.Cancel("x")),
         ]  # fmt: skip
         for call, args, expected in good:
@@ -69,11 +69,11 @@ class GoodArgumentsTests(SynchronousTestCase):
             ("locate", arguments.Locate("ann")),
             ("assign", arguments.Assign("ann")),
             ("find_item", arguments.FindItem("A")),
-            ("set_stock", arguments.SetStock("A", 0)),
+            ("set_stock", CALLS["set_stock"].arguments("A", 0)),
             ("take", arguments.Take("g", 7, lines, 6)),
             ("take", arguments.Take("g", 7, lines, 6, 350)),
             ("supervise", arguments.Supervise("kill", "s1r0")),
-            ("add_to_cart", arguments.AddToCart("A", 1, unchecked=True)),
+            ("add_to_cart", CALLS["add_to_cart"].arguments("A", 1, unchecked=True)),
         ]:
             raw = msgspec.json.encode(args)
             self.assertEqual(decode(call, raw, trusted=True), args)

@@ -211,7 +211,7 @@ def _(replace: Replace) -> None:
     async def operate(self: Any, asked: Any) -> Any:
         raise Refused("forbidden", "only the operator may change the inventory")
 
-    replace(CatalogueRoutes, "_operate", operate)
+    replace(CatalogueRoutes, "pass_on", operate)
 
 
 @mutant("M70", "accounts are made under no key")

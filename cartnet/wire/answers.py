@@ -1,0 +1,193 @@
+"""What calls answer, where that is not just what a machine has answered."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop import answers
+from cartnet.shop.answers import DescribedItem, Inventory, Order, Orders
+
+
+class PricedLine(msgspec.Struct):
+    """A line; name and price are null where the catalogue has no such item."""
+
+    item: str
+    name: str | None
+    quantity: int
+    price: int | None
+
+
+class PricedCart(msgspec.Struct, omit_defaults=True):
+    """What a balancer answers; lines without a price are not in the total.
+
+    :ivar shipping: its part of the total, where the shop says what it costs to send.
+    """
+
+    version: int
+    items: list[PricedLine]
+    total: int
+    pending: str | None
+    stale: bool = False
+    checkout_takes: tuple[str, ...] = ()
+    shipping: int | None = None
+
+
+class ShopPage(msgspec.Struct, frozen=True):
+    """A page that the shop's own pages lead to: its imprint, say."""
+
+    name: str
+    url: str
+
+
+class ShopInfo(msgspec.Struct, frozen=True):
+    """What pages and programs need to know of the shop.
+
+    :ivar currency: the code of that of all prices, such as CHF, or null.
+    :ivar decimals: of a price: with 2 it is in cents.
+    :ivar address: the seller's, for receipts and slips.
+    :ivar ask: what a checkout's ``contact`` has to have; a ``note`` may be left out.
+    :ivar guests: whether people may buy without an account.
+    :ivar pages: imprint, terms and the like.
+    :ivar accept: the one of these that a shopper has to accept, or null.
+    :ivar payment_url: where to pay an ``unpaid`` order: its id goes behind.
+    :ivar payment_text: how else to pay it, in the owner's words.
+    :ivar shipping: what it costs to send an order, which a cart's total includes.
+    :ivar shipping_free_from: what the lines have to come to for none.
+    :ivar tax: the per cent that prices include.
+    :ivar mail: whether the shop mails links to new passwords.
+    """
+
+    name: str
+    currency: str | None
+    decimals: int
+    timezone: str
+    address: str | None
+    ask: tuple[str, ...]
+    guests: bool
+    pages: tuple[ShopPage, ...]
+    accept: str | None
+    payment_url: str | None
+    payment_text: str | None
+    shipping: int | None
+    shipping_free_from: int | None
+    tax: str | None
+    mail: bool
+
+
+class NewToken(msgspec.Struct):
+    """A program's token, which nobody is told again."""
+
+    name: str
+    token: str
+    rights: tuple[str, ...]
+
+
+class ReceiverState(msgspec.Struct):
+    """A webhook, or who gets mail.
+
+    :ivar waiting: how many events it has not had yet.
+    :ivar failing_since: when the next of them was first tried, or null.
+    :ivar why: what came of the last try.
+    :ivar stopped: whether it has to be resumed.
+    """
+
+    name: str
+    waiting: int
+    failing_since: int | None
+    why: str | None
+    stopped: bool
+
+
+class Receivers(msgspec.Struct):
+    """All who get the feed of orders."""
+
+    receivers: tuple[ReceiverState, ...]
+
+
+class Account(msgspec.Struct):
+    """The account that was made, and the shard it lives on."""
+
+    user: str
+    shard: str
+
+
+class Session(msgspec.Struct):
+    """A session's token, for ``Authorization: Bearer``; browsers have a cookie."""
+
+    session: str
+    user: str
+
+
+class Whoami(msgspec.Struct, omit_defaults=True):
+    """Whose session it is; ``user`` is null without one, ``shard`` for staff, who has
+    ``rights`` instead."""
+
+    user: str | None
+    shard: str | None = None
+    stale: bool = False
+    rights: tuple[str, ...] = ()
+
+
+class OwnAccount(answers.Account, omit_defaults=True, frozen=True):
+    """What is known of an account, but its orders."""
+
+
+class GuestSession(Session):
+    """The session of a shopper without an account."""
+
+
+class MyRights(msgspec.Struct):
+    """What whoever asks may do besides shopping."""
+
+    rights: tuple[str, ...]
+
+
+class ResetLink(msgspec.Struct):
+    """What sets an account's password anew, once.
+
+    :ivar url: null where the shop's own address is not configured.
+    """
+
+    user: str
+    token: str
+    url: str | None
+
+
+class Done(msgspec.Struct):
+    """What was done to the cluster, in words."""
+
+    done: str
+
+
+class Items(Inventory, omit_defaults=True, frozen=True):
+    """All items, by id; ``revision`` grows with every change."""
+
+    stale: bool = False
+
+
+class ShownItem(DescribedItem, omit_defaults=True, frozen=True):
+    """An item, with what its page says of it."""
+
+    stale: bool = False
+
+
+class PlacedOrder(Order, omit_defaults=True, frozen=True):
+    """An order, with the names and prices of the instant its stock was taken."""
+
+    stale: bool = False
+
+
+class OrdersPage(Orders, omit_defaults=True, frozen=True):
+    """Orders, newest first; ``next`` is the next page's ``before``, null at the end."""
+
+    stale: bool = False
+
+
+class OwnState(msgspec.Struct):
+    """What a replica says of itself: :mod:`cartnet.replica.status` has the fields."""
+
+
+class LastLines(msgspec.Struct):
+    """The end of a replica's log file."""
+
+    lines: tuple[str, ...]

@@ -1,0 +1,129 @@
+"""The documentation's tables of calls, routes and admin commands are made, not written.
+
+``CARTNET_REWRITE=1`` writes them anew.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, Final, get_args, get_origin
+
+from msgspec import Struct
+from msgspec.structs import FieldInfo, fields
+
+from cartnet.console.definitions import CONSOLE_CALLS
+from cartnet.console.report import ClusterReport
+from cartnet.console.routes import ROUTES, Route
+from cartnet.shop.answers import DescribedItem, Item, Order
+from cartnet.wire import answers, definitions, forms
+from cartnet.wire.arguments import TRUSTED_FIELDS, described
+from cartnet.wire.call import Call
+
+DOCS: Final = Path(__file__).resolve().parent.parent / "docs"
+
+EXPLAINED: Final = {
+    answers.PricedCart: "cart",
+    Order: "order",
+    DescribedItem: "described item",
+    Item: "item",
+    answers.OwnState: "[state](#a-replicas-state)",
+    ClusterReport: "the cluster",
+}
+"""Answers that the text around the tables explains."""
+
+SPELT_OUT: Final = (forms.OrdersLimit, forms.LogLines, forms.ControlCommand)
+"""Forms that the table of bounds lacks."""
+
+
+def quoted(names: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in names)
+
+
+def shape(form: Any) -> str:
+    """What an object or a list of objects holds; nothing for a plain value."""
+    if isinstance(form, type) and issubclass(form, Struct):
+        for kind, word in EXPLAINED.items():
+            if issubclass(form, kind):
+                return word
+        return "{" + ", ".join(form.__struct_fields__) + "}"
+    inner = next(filter(None, map(shape, get_args(form))), "")
+    return f"[{inner}]" if inner and get_origin(form) in (list, tuple) else inner
+
+
+def named(field: FieldInfo) -> str:
+    inner = shape(field.type)
+    return f"`{field.name}: {inner}`" if inner else f"`{field.name}`"
+
+
+def argument(field: FieldInfo) -> str:
+    notes = [described(field.type)] if field.type in SPELT_OUT else []
+    if not field.required and field.default:
+        notes.append(f"default {str(field.default).lower()}")
+    noted = f" ({'; '.join(notes)})" if notes else ""
+    return named(field) + ("" if field.required else "?") + noted
+
+
+def ok(answer: type[Struct] | None) -> str:
+    if answer is None:
+        return "`{}`"
+    if issubclass(answer, tuple(EXPLAINED)):
+        return shape(answer)
+    return ", ".join(named(each) for each in fields(answer) if each.name != "stale")
+
+
+def who(call: Call) -> str:
+    if call.right is None:
+        return call.asker
+    staff = f"staff with `{call.right}`"
+    return staff if call.asker == "staff" else f"{call.asker}; {staff}"
+
+
+def call_row(call: Call) -> list[str]:
+    taken = (each for each in fields(call.arguments) if each.name not in TRUSTED_FIELDS)
+    args, errors = ", ".join(map(argument, taken)), quoted(call.refusals)
+    return [f"`{call.name}`", args, ok(call.answer), call.does, who(call), errors]
+
+
+def route_row(route: Route) -> list[str]:
+    status = "" if route.status == 200 else f" ({route.status})"
+    where = f"`{route.method} {route.path}`{status}"
+    return [where, f"`{route.call.name}`", quoted(route.query), who(route.call)]
+
+
+def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
+    """The page's tables that have this head are these, in this order."""
+    path = DOCS / page
+    text = path.read_text("utf-8")
+    made, *between = re.split(rf"(?m)(?<=^{re.escape(head)}\n)(?:\|.*\n)+", text)
+    for rows, after in zip(tables, between, strict=True):
+        made += re.sub(r"[^|]+", "---", head) + "\n"
+        for row in rows:
+            cells = " | ".join(cell.replace("|", r"\|") for cell in row)
+            made += f"| {cells} |\n".replace("  ", " ")
+        made += after
+    if os.environ.get("CARTNET_REWRITE") == "1":
+        path.write_text(made, "utf-8")
+    else:
+        assert text == made, "CARTNET_REWRITE=1 writes the tables anew"
+
+
+def test_calls() -> None:
+    """The protocol's page has all that clients may call, as it is defined."""
+    sections = (
+        definitions.SHOPPING,
+        definitions.ACCOUNTS,
+        definitions.CATALOGUE,
+        definitions.ORDERS,
+        CONSOLE_CALLS,
+    )
+    head = "| call | args | ok | does | who | errors of its own |"
+    compare("protocol.md", head, *(map(call_row, each.values()) for each in sections))
+    assert definitions.CALLS.keys() <= set(definitions.INTERNAL).union(*sections)
+
+
+def test_routes() -> None:
+    """The API's page has all routes."""
+    compare("api.md", "| route | call | query | who |", map(route_row, ROUTES))
