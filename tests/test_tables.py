@@ -15,12 +15,13 @@ from msgspec import Struct
 from msgspec.structs import FieldInfo, fields
 
 from cartnet.console.definitions import CONSOLE_CALLS
-from cartnet.console.report import ClusterReport
+from cartnet.console.report import ClusterReport, EventKind
 from cartnet.console.routes import ROUTES, Route
 from cartnet.shop.answers import DescribedItem, Item, Order
 from cartnet.wire import answers, definitions, forms
 from cartnet.wire.arguments import TRUSTED_FIELDS, described
 from cartnet.wire.call import Call
+from cartnet.wire.verbs import CONTROLS, VERBS
 
 DOCS: Final = Path(__file__).resolve().parent.parent / "docs"
 
@@ -127,3 +128,15 @@ def test_calls() -> None:
 def test_routes() -> None:
     """The API's page has all routes."""
     compare("api.md", "| route | call | query | who |", map(route_row, ROUTES))
+
+
+def test_verbs() -> None:
+    """The operator's page has all admin commands."""
+    rows = ([f"`{verb.usage}`", verb.does, verb.note] for verb in VERBS.values())
+    compare("operations.md", "| command | does | note |", rows)
+
+
+def test_events() -> None:
+    """What is done to a replica is an event that the timeline's description has."""
+    events = {VERBS[name].event or VERBS[name].past for name in CONTROLS}
+    assert events <= set(get_args(EventKind))

@@ -1,9 +1,8 @@
-"""What can be typed on the admin line, and what each command does."""
+"""What each command of the admin line does (:mod:`cartnet.wire.verbs`)."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
 
@@ -11,66 +10,15 @@ from cartnet.admin.format import columns, detailed, listed
 from cartnet.admin.replies import Reply
 from cartnet.errors import Refused
 from cartnet.limits import STOCK_MAX
+from cartnet.shop.answers import Inventory
 from cartnet.wire.shown import one_line
+from cartnet.wire.verbs import CONTROLS, VERBS
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
 
-    from cartnet.replica.gate import Fault
     from cartnet.replica.status import Status
     from cartnet.topology.groups import Topology
-
-
-@dataclass(frozen=True)
-class Verb:
-    """A command: its line of ``help``, and whether it can change anything."""
-
-    usage: str
-    does: str
-    changes: bool = True
-
-
-VERBS: Final[dict[str, Verb]] = {
-    "help": Verb("help [COMMAND]", "lists the commands", changes=False),
-    "list": Verb(
-        "list", "shows every replica: address, state, role, log", changes=False
-    ),
-    "kill": Verb("kill NAME", "stops a replica at once, as a crash would"),
-    "start": Verb("start NAME", "brings a dead replica back"),
-    "restart": Verb("restart NAME", "kills a replica if it lives, and starts it"),
-    "status": Verb("status [NAME|GROUP]", "shows replicas in detail", changes=False),
-    "pause": Verb("pause NAME", "makes a replica hang: messages to it wait"),
-    "resume": Verb("resume NAME", "lets a paused replica go on"),
-    "isolate": Verb(
-        "isolate NAME", "cuts a replica off: messages from and to it are lost"
-    ),
-    "heal": Verb("heal [NAME]", "ends that, for one replica or for all"),
-    "transfer": Verb("transfer GROUP NAME", "moves leadership to a replica"),
-    "leader": Verb(
-        "leader GROUP", "names the replica that leads a group", changes=False
-    ),
-    "stock": Verb("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
-    "reset-inventory": Verb(
-        "reset-inventory", "puts A, B and C back, 100 of each; other items go"
-    ),
-    "reset-operator-password": Verb(
-        "reset-operator-password", "gives the operator a new password, and tells it"
-    ),
-    "json": Verb("json COMMAND", "gives a command's reply as one line of JSON"),
-    "password": Verb(
-        "password SECRET", "opens the other commands, if one is set", changes=False
-    ),
-    "quit": Verb("quit", "closes this connection", changes=False),
-    "exit": Verb("exit", "stops every replica of this process, and the process"),
-}
-
-
-_PAST: Final = {
-    "pause": "paused",
-    "resume": "resumed",
-    "isolate": "isolated",
-    "heal": "healed",
-}
 
 
 def changes(words: list[str]) -> bool:
@@ -83,18 +31,7 @@ def changes(words: list[str]) -> bool:
     return False
 
 
-class Item(msgspec.Struct, frozen=True):
-    """As much of an item in the inventory as is shown here."""
-
-    id: str
-    stock: int
-
-
-class Inventory(msgspec.Struct, frozen=True):
-    items: tuple[Item, ...]
-
-
-class InventoryCalls(Protocol):
+class InventoryClient(Protocol):
     def call(
         self, call: str, args: dict[str, Any], /, *, resend: bool
     ) -> Awaitable[msgspec.Raw]:
@@ -111,7 +48,7 @@ class Commanded(Protocol):
     def topology(self) -> Topology: ...
 
     @property
-    def inventory(self) -> InventoryCalls: ...
+    def inventory(self) -> InventoryClient: ...
 
     async def statuses(self) -> Sequence[Status]: ...
 
@@ -119,13 +56,7 @@ class Commanded(Protocol):
 
     async def leader(self, group: str, /) -> str | None: ...
 
-    async def kill(self, name: str, /) -> None: ...
-
-    async def start(self, name: str, /) -> None: ...
-
-    async def restart(self, name: str, /) -> None: ...
-
-    async def inject(self, fault: Fault, name: str, /) -> None: ...
+    async def control(self, verb: str, name: str, /) -> None: ...
 
     async def heal_all(self) -> Sequence[str]: ...
 
@@ -148,18 +79,9 @@ class Commands:
                 return _help(about)
             case ["list"]:
                 return await self._list()
-            case ["kill", name]:
-                await self._cluster.kill(name)
-                return _done(f"killed {name}")
-            case ["start", name]:
-                await self._cluster.start(name)
-                return _done(f"started {name}")
-            case ["restart", name]:
-                await self._cluster.restart(name)
-                return _done(f"restarted {name}")
-            case [("pause" | "resume" | "isolate" | "heal") as fault, name]:
-                await self._cluster.inject(fault, name)
-                return _done(f"{_PAST[fault]} {name}")
+            case [verb, name] if verb in CONTROLS:
+                await self._cluster.control(verb, name)
+                return _done(f"{VERBS[verb].past} {name}")
             case ["heal"]:
                 return await self._heal_all()
             case ["transfer", group, name]:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 
-from cartnet.admin.commands import VERBS, Commands, changes, misuse
+from cartnet.admin.commands import Commands, changes, misuse
 from cartnet.admin.lines import printable
 from cartnet.admin.replies import Reply, reply_text
 from cartnet.errors import OUTCOME_UNKNOWN, Refused
@@ -22,6 +22,7 @@ from cartnet.limits import (
 )
 from cartnet.topology.address import is_loopback
 from cartnet.wire.shown import one_line
+from cartnet.wire.verbs import VERBS
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime

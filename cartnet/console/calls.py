@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
@@ -19,6 +19,7 @@ from cartnet.replica.refusals import Refusals
 from cartnet.supervisor.hosting import observe
 from cartnet.wire.definitions import STAFF_WRITES
 from cartnet.wire.shown import one_line
+from cartnet.wire.verbs import VERBS
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
@@ -48,16 +49,6 @@ _TO_ANYBODY: Final = frozenset({"unauthenticated", "forbidden", "bad_request"})
 """What is said before it is known that the operator asks."""
 
 _ON_REPLICAS: Final = frozenset({"status", "heartbeat"})
-
-_PAST: Final[dict[str, tuple[EventKind, str]]] = {
-    "kill": ("died", "killed"),
-    "start": ("started", "started"),
-    "restart": ("started", "restarted"),
-    "pause": ("paused", "paused"),
-    "resume": ("resumed", "resumed"),
-    "isolate": ("isolated", "isolated"),
-    "heal": ("healed", "healed"),
-}
 
 
 class Observed(Protocol):
@@ -238,16 +229,9 @@ class ConsoleCalls:
     async def _control_replica(self, asked: Asked) -> object:
         user = await self._confirm(asked)
         command, name = asked.args.command, asked.args.replica
-        match command:
-            case "kill":
-                await self._cluster.kill(name)
-            case "start":
-                await self._cluster.start(name)
-            case "restart":
-                await self._cluster.restart(name)
-            case fault:
-                await self._cluster.inject(fault, name)
-        kind, done = _PAST[command]
+        await self._cluster.control(command, name)
+        done = VERBS[command].past
+        kind = cast("EventKind", VERBS[command].event or done)
         group = self._cluster.topology.group_of(name).name
         self._observed.noted(kind, group, name, f"{name} was {done}", user)
         return {"done": f"{done} {name}"}

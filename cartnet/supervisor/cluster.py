@@ -7,7 +7,7 @@ that process: any of them answers for all of its replicas (``supervise``).
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 from typing import Protocol as Port
 
 import msgspec
@@ -211,6 +211,14 @@ class Cluster:
         return msgspec.json.decode(answer, type=_Lines).lines
 
     # --- What is done to them --------------------------------------------------------
+
+    async def control(self, verb: str, name: str) -> None:
+        """Do one of :data:`cartnet.wire.verbs.CONTROLS`; raises as its method does."""
+        own = {"kill": self.kill, "start": self.start, "restart": self.restart}
+        if verb in own:
+            await own[verb](name)
+        else:
+            await self.inject(cast("Fault", verb), name)
 
     async def kill(self, name: str) -> None:
         """End a replica as a crash would.

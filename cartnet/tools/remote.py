@@ -20,7 +20,7 @@ from cartnet.tools.web import Web, item_path
 from cartnet.topology.groups import Group, Kind, Member, Topology
 
 if TYPE_CHECKING:
-    from cartnet.replica.gate import Fault
+    pass
 
 
 class GroupSeen(msgspec.Struct):
@@ -100,24 +100,12 @@ class WebCluster:
                 return each.leader
         raise Refused("not_found", f"no group is called {group}")
 
-    async def kill(self, name: str) -> None:
-        await self._control(name, "kill")
-
-    async def start(self, name: str) -> None:
-        await self._control(name, "start")
-
-    async def restart(self, name: str) -> None:
-        await self._control(name, "restart")
-
-    async def inject(self, fault: Fault, name: str) -> None:
-        await self._control(name, fault)
-
     async def heal_all(self) -> list[str]:
         healed = []
         statuses = await self.statuses()
         for status in (each for each in statuses if each.state == "unreachable"):
             try:
-                await self.inject("heal", status.name)
+                await self.control("heal", status.name)
             except Refused as refused:
                 # It is not isolated, but out of reach.
                 if refused.code not in ("conflict", "unavailable"):
@@ -131,8 +119,8 @@ class WebCluster:
             "POST", f"/cluster/groups/{_segment(group)}/transfer", {"to": target}
         )
 
-    async def _control(self, name: str, command: str) -> None:
-        path = f"/cluster/replicas/{_segment(name)}/{command}"
+    async def control(self, verb: str, name: str) -> None:
+        path = f"/cluster/replicas/{_segment(name)}/{verb}"
         await self._web.ask("POST", path)
 
 

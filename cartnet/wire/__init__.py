@@ -11,6 +11,7 @@ Read in this order::
     answers.py      what calls answer
     call.py         what a call's definition says, and the check of its arguments
     definitions.py  every call: arguments, answer, who may ask, route, who answers
+    verbs.py        the admin line's commands
     replies.py      answers, errors, events
     hello.py        the handshake of two processes, sans I/O
     messages.py     Raft's messages

@@ -6,7 +6,7 @@ A ``description`` ends the sentence "NAME must be ..."; bounds are those of
 
 from __future__ import annotations
 
-from typing import Annotated, Final, Literal
+from typing import TYPE_CHECKING, Annotated, Final, Literal
 
 import msgspec
 from msgspec import Meta
@@ -37,6 +37,7 @@ from cartnet.limits import (
     USERNAME_CHARACTERS_MAX,
 )
 from cartnet.shop.staff import RIGHTS, Right
+from cartnet.wire.verbs import CONTROLS
 
 OPERATOR: Final = "operator"
 """The operator's username; nobody can create it."""
@@ -302,11 +303,13 @@ GroupName = Annotated[
     str,
     Meta(pattern=r"\A[A-Za-z0-9._-]{1,64}\Z", description="the name of a group"),
 ]
+if TYPE_CHECKING:
+    _Control = str
+else:
+    _Control = Literal[CONTROLS]
 ControlCommand = Annotated[
-    Literal["kill", "start", "restart", "pause", "resume", "isolate", "heal"],
-    Meta(
-        description="one of kill, start, restart, pause, resume, isolate and heal",
-    ),
+    _Control,
+    Meta(description=f"one of {', '.join(CONTROLS[:-1])} and {CONTROLS[-1]}"),
 ]
 LogLines = Annotated[
     int,

@@ -16,7 +16,6 @@ from twisted.logger import Logger, capturedLogs, formatEvent
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
-from cartnet.admin.commands import VERBS
 from cartnet.admin.protocol import AdminFactory, AdminProtocol
 from cartnet.errors import Refused
 from cartnet.limits import (
@@ -31,6 +30,7 @@ from cartnet.limits import (
     IDLE_SECONDS_MAX,
     STRANGERS_LINES_PER_MINUTE_MAX,
 )
+from cartnet.wire.verbs import VERBS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 GREETING = "cartnet 0.4.0, cluster demo: 6 replicas here; help lists the commands\n> "

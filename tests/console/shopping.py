@@ -87,17 +87,8 @@ class Cluster:
         self.topology = topology
         self.told: list[tuple[str, str]] = []
 
-    async def kill(self, name: str) -> None:
-        self._tell("kill", name)
-
-    async def start(self, name: str) -> None:
-        self._tell("start", name)
-
-    async def restart(self, name: str) -> None:
-        self._tell("restart", name)
-
-    async def inject(self, fault: str, name: str) -> None:
-        self._tell(fault, name)
+    async def control(self, verb: str, name: str) -> None:
+        self._tell(verb, name)
 
     async def transfer(self, group: str, target: str) -> None:
         self._tell(f"transfer {group}", target)

@@ -1,0 +1,113 @@
+"""The admin line's commands, for it, the console and the documentation."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+
+@dataclass(frozen=True)
+class Verb:
+    """A command, with its line of ``help``.
+
+    :ivar note: what the documentation says besides.
+    :ivar changes: whether it can change anything.
+    :ivar past: where it is done to one replica, and by consoles too: its past tense.
+    :ivar event: what a console's timeline calls that, if otherwise.
+    """
+
+    usage: str
+    does: str
+    note: str = ""
+    changes: bool = True
+    past: str | None = None
+    event: str | None = None
+
+
+_ALL: Final = (
+    Verb("help [COMMAND]", "lists the commands", changes=False),
+    Verb(
+        "list",
+        "shows every replica: address, state, role, log",
+        "The state is `alive`, `dead` (with what it waits for, if it comes back by"
+        " itself), `paused` or `unreachable` (also if isolated). A `learner`'s file"
+        " does not count yet. Then come term, commit and applied index; `stopped` if"
+        " its group serves no client until it is repaired; its group's version, and"
+        " which members a leader waits for before the next one (see"
+        " [Upgrading](#upgrading))",
+        changes=False,
+    ),
+    Verb(
+        "kill NAME",
+        "stops a replica at once, as a crash would",
+        "A process that runs only this one ends",
+        past="killed",
+        event="died",
+    ),
+    Verb(
+        "start NAME",
+        "brings a dead replica back",
+        "Its process has to be there still",
+        past="started",
+    ),
+    Verb(
+        "restart NAME",
+        "kills a replica if it lives, and starts it",
+        "Its process has to be there still",
+        past="restarted",
+        event="started",
+    ),
+    Verb(
+        "status [NAME|GROUP]",
+        "shows replicas in detail",
+        "First and last entry of the log, newest digest of the tables, uptime, writes"
+        " answered and the latency of the last seconds' writes, followers' lag,"
+        " database size, connections, queue",
+        changes=False,
+    ),
+    Verb(
+        "pause NAME",
+        "makes a replica hang: messages to it wait",
+        "It keeps its sockets and answers nothing",
+        past="paused",
+    ),
+    Verb("resume NAME", "lets a paused replica go on", past="resumed"),
+    Verb(
+        "isolate NAME",
+        "cuts a replica off: messages from and to it are lost",
+        past="isolated",
+    ),
+    Verb("heal [NAME]", "ends that, for one replica or for all", past="healed"),
+    Verb(
+        "transfer GROUP NAME",
+        "moves leadership to a replica",
+        "Gracefully; with `prefer = lexical` it goes back some seconds later",
+    ),
+    Verb(
+        "leader GROUP",
+        "names the replica that leads a group",
+        "The groups are `lb`, `s1`, ..., `it`",
+        changes=False,
+    ),
+    Verb("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
+    Verb("reset-inventory", "puts A, B and C back, 100 of each; other items go"),
+    Verb(
+        "reset-operator-password",
+        "gives the operator a new password, and tells it",
+        "For whoever has lost it; all sessions of the operator end. Where `[operator]"
+        " password` is set, that one counts again",
+    ),
+    Verb("json COMMAND", "gives a command's reply as one line of JSON"),
+    Verb("password SECRET", "opens the other commands, if one is set", changes=False),
+    Verb("quit", "closes this connection", changes=False),
+    Verb(
+        "exit",
+        "stops every replica of this process, and the process",
+        "From another machine: `exit CLUSTER`",
+    ),
+)
+
+VERBS: Final = {verb.usage.split()[0]: verb for verb in _ALL}
+
+CONTROLS: Final = tuple(name for name, verb in VERBS.items() if verb.past)
+"""Those that are done to one replica."""
