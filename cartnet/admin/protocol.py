@@ -16,7 +16,7 @@ from zope.interface import implementer
 import cartnet
 from cartnet.admin.commands import Commands
 from cartnet.admin.lines import TelnetFilter
-from cartnet.admin.session import After, Gate, Said, Session
+from cartnet.admin.session import After, PasswordLock, Said, Session
 from cartnet.limits import (
     ADMIN_CONNECTIONS_MAX,
     ADMIN_LINE_BYTES_MAX,
@@ -50,12 +50,12 @@ class AdminProtocol(Protocol):
         clock: IReactorTime,
         factory: AdminFactory,
         session: Session,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         self._clock = clock
         self._owner = factory
         self._session = session
-        self._log = log
+        self._logger = logger
         self._telnet = TelnetFilter()
         self._splitter = LineSplitter(ADMIN_LINE_BYTES_MAX)
         self._has_begun = False
@@ -107,7 +107,7 @@ class AdminProtocol(Protocol):
     def _turn_away(self, what: str) -> None:
         """Take nothing of it: a web page must not be able to send commands."""
         if self._owner.ration.admits():
-            self._log.warn("{what} on the admin port: closed", what=what)
+            self._logger.warn("{what} on the admin port: closed", what=what)
         self._close()
 
     # --- Commands --------------------------------------------------------------------
@@ -146,7 +146,7 @@ class AdminProtocol(Protocol):
             self._connection.write(text.encode())
 
     def _broken(self, failure: Failure) -> None:
-        self._log.failure("an admin connection failed", failure)
+        self._logger.failure("an admin connection failed", failure)
         self._close()
 
     # --- The connection --------------------------------------------------------------
@@ -257,7 +257,7 @@ class AdminFactory(ServerFactory):
         cluster: Cluster,
         password: str | None,
         leave: Callable[[], None],
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """Serve ``cluster``.
 
@@ -274,17 +274,17 @@ class AdminFactory(ServerFactory):
         self._clock = clock
         self._cluster_name = name
         self._commands = Commands(cluster)
-        self._gate = Gate(clock, password)
+        self._lock = PasswordLock(clock, password)
         self._leave = leave
-        self._log = log
-        self.ration = Ration(log, clock)
+        self._logger = logger
+        self.ration = Ration(logger, clock)
         self.connections_count = 0
 
     @override
     def buildProtocol(self, addr: object) -> AdminProtocol | None:
         if self.connections_count >= ADMIN_CONNECTIONS_MAX:
             if self.ration.admits():
-                self._log.warn("too many admin connections: one more is closed")
+                self._logger.warn("too many admin connections: one more is closed")
             return None
         self.connections_count += 1
         if isinstance(addr, IPv4Address | IPv6Address):
@@ -294,14 +294,14 @@ class AdminFactory(ServerFactory):
         session = Session(
             self._clock,
             self._commands,
-            self._gate,
+            self._lock,
             self._cluster_name,
             who,
             host,
-            self._log,
+            self._logger,
             self.ration,
         )
-        return AdminProtocol(self._clock, self, session, self._log)
+        return AdminProtocol(self._clock, self, session, self._logger)
 
     def leave(self) -> None:
         """Stop the process, in a turn of its own: the reply is being sent."""

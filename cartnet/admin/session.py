@@ -48,7 +48,7 @@ class Said:
     after: After = After.STAY
 
 
-class Gate:
+class PasswordLock:
     """The admin password, and patience with those who guess it."""
 
     def __init__(self, clock: IReactorTime, password: str | None) -> None:
@@ -94,11 +94,11 @@ class Session:
         self,
         clock: IReactorTime,
         commands: Commands,
-        gate: Gate,
+        lock: PasswordLock,
         cluster_name: str,
         who: str,
         host: str | None,
-        log: Logger,
+        logger: Logger,
         ration: Ration,
     ) -> None:
         """Serve one connection.
@@ -109,14 +109,14 @@ class Session:
         """
         self._clock = clock
         self._commands = commands
-        self._gate = gate
+        self._lock = lock
         self._cluster_name = cluster_name
         self._who = who
         self._host = host or ""
         self._is_local = host is None or is_loopback(host)
-        self._log = log
+        self._logger = logger
         self._ration = ration
-        self._is_open = not gate.closed
+        self._is_open = not lock.closed
 
     async def answer(self, line: bytes) -> Said:
         """Do what a line asks; whatever it holds, there is one reply."""
@@ -142,7 +142,7 @@ class Session:
                 outcome += f": {refused.message}"
             text = reply_text(refused, as_json)
         if is_done or self._ration.admits():
-            self._log.info(
+            self._logger.info(
                 "admin {who}: {command}: {outcome}",
                 who=self._who,
                 command=_audited(words),
@@ -151,7 +151,7 @@ class Session:
         return Said(text, after)
 
     def _has_logged_in(self, words: list[str]) -> bool:
-        return self._gate.closed and words[0] == "password"
+        return self._lock.closed and words[0] == "password"
 
     async def _bounded(self, words: list[str]) -> tuple[Reply, After]:
         done = Deferred.fromCoroutine(self._do(words))
@@ -165,7 +165,7 @@ class Session:
         except Refused:
             raise
         except Exception:
-            self._log.failure("admin {who}: a command failed", who=self._who)
+            self._logger.failure("admin {who}: a command failed", who=self._who)
             raise Refused(
                 "internal", "that failed for a reason that the log has"
             ) from None
@@ -175,7 +175,7 @@ class Session:
             case ["quit"]:
                 return Reply(("bye",), "bye"), After.CLOSE
             case ["password", typed]:
-                self._gate.check(self._host, typed)
+                self._lock.check(self._host, typed)
                 self._is_open = True
                 return Reply(("ok",), "ok"), After.STAY
             case []:

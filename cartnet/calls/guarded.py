@@ -33,7 +33,7 @@ class Guarded:
         subscription: Subscription,
         confirm: Callable[[], Coroutine[Deferred[Any], Any, None]],
         clock: IReactorTime,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param confirm: asks whether the session may go on; raises Refused if not.
@@ -42,7 +42,7 @@ class Guarded:
         self._subscription = subscription
         self._confirm = confirm
         self._clock = clock
-        self._log = log
+        self._logger = logger
         self._over = False
         self._timer: IDelayedCall | None = None
         self._ask_later()
@@ -74,7 +74,7 @@ class Guarded:
     def _refused(self, failure: Failure) -> None:
         refused = failure.value
         if not isinstance(refused, Refused):
-            self._log.failure("a session could not be confirmed", failure)
+            self._logger.failure("a session could not be confirmed", failure)
             refused = Refused("internal", "something broke; the log here says what")
         if not self._over:
             self._sink.end(refused)

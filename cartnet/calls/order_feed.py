@@ -216,9 +216,9 @@ class Subscription:
     """One who watches the feed: gets each event, in its order, as fast as they read."""
 
     def __init__(
-        self, feed: OrderFeed, after: str | None, sink: Sink, log: Logger
+        self, feed: OrderFeed, after: str | None, sink: Sink, logger: Logger
     ) -> None:
-        self._log = log
+        self._logger = logger
         self._feed = feed
         self._after = after
         self._sink = sink
@@ -240,7 +240,7 @@ class Subscription:
             return
         refused = failure.value
         if not isinstance(refused, Refused):
-            self._log.failure("the feed of orders broke for a watcher", failure)
+            self._logger.failure("the feed of orders broke for a watcher", failure)
             refused = Refused("internal", "the feed broke here: watch again")
         self._sink.end(refused)
 

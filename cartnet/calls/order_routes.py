@@ -60,13 +60,13 @@ class OrderRoutes:
         rights: Rights,
         feed: OrderFeed,
         clock: IReactorTime,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         self._routing = routing
         self._rights = rights
         self._feed = feed
         self._clock = clock
-        self._log = log
+        self._logger = logger
         self._ids = ids
         self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
             "get_order": self._get,
@@ -161,10 +161,10 @@ class OrderRoutes:
         return Watching(
             lambda sink: Guarded(
                 sink,
-                Subscription(self._feed, after, sink, self._log),
+                Subscription(self._feed, after, sink, self._logger),
                 confirm,
                 self._clock,
-                self._log,
+                self._logger,
             )
         )
 

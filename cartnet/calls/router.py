@@ -58,7 +58,7 @@ class Router:
         catalogue: Catalogue,
         seams: Seams,
         request_timeout: float,
-        log: Logger,
+        logger: Logger,
         located: Located | None = None,
         version: Callable[[], int] = lambda: versions.NEWEST,
         shop: Shop | None = None,
@@ -76,7 +76,7 @@ class Router:
         self._feed = OrderFeed(routing.inventory, ids, seams.clock, request_timeout)
         self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock)
         accounts = AccountRoutes(routing, rights, self._shop, seams.clock, located)
-        orders = OrderRoutes(routing, ids, rights, self._feed, seams.clock, log)
+        orders = OrderRoutes(routing, ids, rights, self._feed, seams.clock, logger)
         staff = StaffRoutes(routing, rights, accounts, seams)
         ways: dict[Via, Method] = {
             "session": self._pass_on,

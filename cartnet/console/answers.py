@@ -12,7 +12,6 @@ from cartnet.console.errors import body_of, headers_of, status_of
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from cartnet.console.channel import HttpRequest
     from cartnet.errors import Refused
 
 SECURITY_HEADERS: Final = {
@@ -66,7 +65,7 @@ def raw_refusal(refused: Refused, request_id: str, *, secure: bool) -> bytes:
 
 
 def respond(
-    request: HttpRequest,
+    request: http.Request,
     body: bytes,
     status: int = 200,
     headers: Mapping[str, str] | None = None,
@@ -79,9 +78,3 @@ def respond(
     for name, value in (headers or {}).items():
         request.setHeader(name, value)
     return body
-
-
-def respond_refused(request: HttpRequest, refused: Refused) -> bytes:
-    """The same for an error."""
-    body = body_of(refused, request.id)
-    return respond(request, body, status_of(refused), headers_of(refused))

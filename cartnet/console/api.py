@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import unquote
 
 import msgspec
@@ -15,15 +15,15 @@ from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
 from cartnet.checkout.waiting import within
 from cartnet.console import uploads
-from cartnet.console.answers import respond, respond_refused
+from cartnet.console.answers import respond
 from cartnet.console.browser import Cookie, cookie_name, session_in
 from cartnet.console.catalogue_file import CatalogueFile
-from cartnet.console.errors import Unfit
+from cartnet.console.errors import Unfit, body_of, headers_of, status_of
 from cartnet.console.item_page import ItemPage
 from cartnet.console.openapi import document
 from cartnet.console.pages import SHOP
 from cartnet.console.pictures import Pictures
-from cartnet.console.requests import Visitor, header, is_proxied, read_call
+from cartnet.console.requests import Calls, Visitor, header, is_proxied, read_call
 from cartnet.console.routes import PREFIX, ROUTES
 from cartnet.console.sheet import OrderSheet
 from cartnet.errors import Refused
@@ -48,7 +48,6 @@ if TYPE_CHECKING:
     from cartnet.console.monitors import Monitors
     from cartnet.console.pages import File, Pages
     from cartnet.console.routes import Route
-    from cartnet.replica.ports import Caller
     from cartnet.seams import Seams
     from cartnet.topology.shop import Shop
 
@@ -57,13 +56,6 @@ NOT_FOUND: Final = "404.html"
 FAVICON: Final = "icon.svg"
 
 _METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
-
-
-class Calls(Protocol):
-    """Who answers calls (:class:`cartnet.console.calls.ConsoleCalls`)."""
-
-    def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Fire with a call's ``ok``; fail with :class:`~cartnet.errors.Refused`."""
 
 
 class Api:
@@ -78,7 +70,7 @@ class Api:
         monitors: Monitors,
         pages: Pages,
         seams: Seams,
-        log: Logger,
+        logger: Logger,
         shop: Shop,
         pictures: Path,
     ) -> None:
@@ -88,7 +80,7 @@ class Api:
         self._calls = calls
         self._pages = pages
         self._clock = seams.clock
-        self._log = log
+        self._logger = logger
         self._openapi = {
             secure: msgspec.json.encode(document(secure=secure))
             for secure in (False, True)
@@ -97,7 +89,7 @@ class Api:
         app.url_map.merge_slashes = False
         for route in ROUTES:
             self._serve(route.method, f"{PREFIX}{route.path}", self._answering(route))
-        sheet = OrderSheet(calls, seams.clock, log)
+        sheet = OrderSheet(calls, seams.clock, logger)
         self._serve("GET", f"{PREFIX}/orders.csv", sheet.send)
         catalogue = CatalogueFile(calls, seams, shop)
         self._serve("POST", uploads.CATALOGUE, catalogue.take)
@@ -191,13 +183,13 @@ class Api:
             page = self._pages.page(NOT_FOUND)
             if page is not None and "text/html" in (header(request, "Accept") or ""):
                 return self._not_found(request, page)
-        return respond_refused(request, refused)
+        return _respond_refused(request, refused)
 
     def _refuse(self, request: HttpRequest, failure: Failure) -> bytes:
         """Answer what went wrong; what is our own fault is for the log alone."""
         refused = failure.value
         if not isinstance(refused, Refused):
-            self._log.failure(
+            self._logger.failure(
                 "request {id} broke: {method} {route}",
                 failure,
                 id=request.id,
@@ -208,10 +200,10 @@ class Api:
                 "internal", "something broke; the log has it by the request's id"
             )
         elif refused.code == "internal":
-            self._log.error(
+            self._logger.error(
                 "request {id}: {message}", id=request.id, message=refused.message
             )
-        return respond_refused(request, refused)
+        return _respond_refused(request, refused)
 
     # --- The API ---------------------------------------------------------------------
 
@@ -269,7 +261,7 @@ class Api:
         try:
             await within(self._clock, OLD_SESSION_SECONDS_MAX, ending, _too_long)
         except Refused as refused:
-            self._log.info(
+            self._logger.info(
                 "request {id}: the session before this login was not ended: {why}",
                 id=request.id,
                 why=refused.message,
@@ -364,3 +356,8 @@ class Api:
 
 def _too_long() -> Refused:
     return Refused("timeout", "it takes too long")
+
+
+def _respond_refused(request: HttpRequest, refused: Refused) -> bytes:
+    body = body_of(refused, request.id)
+    return respond(request, body, status_of(refused), headers_of(refused))

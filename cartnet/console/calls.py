@@ -88,11 +88,11 @@ class ConsoleCalls:
         carts: Carts,
         seams: Seams,
         request_timeout: float,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param request_timeout: seconds within which a request is answered.
-        :param log: the process's, which keeps what operators did.
+        :param logger: the process's, which keeps what operators did.
         """
         self._router = router
         self._operators = operators
@@ -101,9 +101,9 @@ class ConsoleCalls:
         self._carts = carts
         self._clock = seams.clock
         self._request_timeout = request_timeout
-        self._log = log
-        self._refused_reads = Refusals(log, seams.clock)
-        self._ration = Ration(log, seams.clock)
+        self._logger = logger
+        self._refused_reads = Refusals(logger, seams.clock)
+        self._ration = Ration(logger, seams.clock)
         self._on_logout: list[Callable[[str], None]] = []
         self._on_answer: list[Answered] = []
         self._methods: dict[str, Callable[[Asked], Awaitable[object]]] = {
@@ -177,7 +177,7 @@ class ConsoleCalls:
         code, came_of_it = None, "ok"
         if isinstance(outcome, Failure):
             if not isinstance(outcome.value, Refused):
-                self._log.failure("{call} failed", outcome, call=request.call)
+                self._logger.failure("{call} failed", outcome, call=request.call)
                 outcome = Failure(
                     Refused("internal", "that failed for a reason that the log has")
                 )
@@ -193,7 +193,7 @@ class ConsoleCalls:
         elif not (code is None or code in OUTCOME_UNKNOWN or self._ration.admits()):
             # Nothing was done, and anybody may be refused as often as they like.
             return outcome
-        self._log.info(
+        self._logger.info(
             "console, {who} at {address}: {call} {args}: {outcome}",
             who="somebody" if code in _TO_ANYBODY else "staff",
             address=caller.address,
@@ -218,7 +218,7 @@ class ConsoleCalls:
 
         return Watching(
             lambda sink: Guarded(
-                sink, self._observed.subscribe(sink), confirm, self._clock, self._log
+                sink, self._observed.subscribe(sink), confirm, self._clock, self._logger
             )
         )
 

@@ -29,8 +29,8 @@ from cartnet.wire.shown import shown
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.console.api import Calls
     from cartnet.console.channel import HttpRequest
+    from cartnet.console.requests import Calls
     from cartnet.seams import Seams
     from cartnet.sheets.planning import Plan
     from cartnet.topology.shop import Shop

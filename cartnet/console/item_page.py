@@ -15,9 +15,9 @@ from cartnet.wire.requests import Request
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.console.api import Calls
     from cartnet.console.channel import HttpRequest
     from cartnet.console.pages import Pages
+    from cartnet.console.requests import Calls
     from cartnet.topology.shop import Shop
 
 DESCRIPTION_CHARACTERS_SHOWN = 200

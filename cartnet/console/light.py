@@ -24,11 +24,13 @@ class ConservationLight:
     :ivar last: the last answer; unknown where there was none.
     """
 
-    def __init__(self, inventory: GroupCalls, clock: IReactorTime, log: Logger) -> None:
+    def __init__(
+        self, inventory: GroupCalls, clock: IReactorTime, logger: Logger
+    ) -> None:
         self.last = Conservation()
         self._inventory = inventory
         self._clock = clock
-        self._log = log
+        self._logger = logger
         self._asked_at = float("-inf")
         self._asking = False
         self._waiting: list[defer.Deferred[None]] = []
@@ -42,7 +44,7 @@ class ConservationLight:
         self._asking = True
         asking = defer.Deferred.fromCoroutine(self._ask())
         asking.addErrback(
-            lambda failure: self._log.failure("no word of the stock", failure)
+            lambda failure: self._logger.failure("no word of the stock", failure)
         )
         asking.addCallback(self._answered)
 

@@ -42,18 +42,20 @@ class Observer:
     it was, and is not asked again before it has answered.
     """
 
-    def __init__(self, cluster: Cluster, load: Load, seams: Seams, log: Logger) -> None:
+    def __init__(
+        self, cluster: Cluster, load: Load, seams: Seams, logger: Logger
+    ) -> None:
         self._cluster = cluster
         self._load = load
         self._clock: IReactorTime = seams.clock
         self._wall = seams.wall
-        self._log = log
+        self._logger = logger
         self._names = cluster.topology.names
         self._groups = Groups(
             [group for group in cluster.topology.groups if group.members]
         )
         self._timeline = Timeline(seams.wall)
-        self._light = ConservationLight(cluster.inventory, seams.clock, log)
+        self._light = ConservationLight(cluster.inventory, seams.clock, logger)
         self._known: dict[str, Status] = {}
         # In the order in which they came; dicts, since sets have none.
         self._asked: dict[str, None] = {}
@@ -164,7 +166,7 @@ class Observer:
         self._asked[name] = None
         asking = Deferred.fromCoroutine(self._cluster.statuses([name]))
         asking.addCallbacks(self._answered, self._unanswered, errbackArgs=(name,))
-        asking.addErrback(lambda failure: self._log.failure("a look broke", failure))
+        asking.addErrback(lambda failure: self._logger.failure("a look broke", failure))
 
     def _answered(self, statuses: list[Status]) -> None:
         (status,) = statuses
@@ -172,7 +174,7 @@ class Observer:
         self._heard(status.name)
 
     def _unanswered(self, failure: Failure, name: str) -> None:
-        self._log.failure("{name} could not be looked at", failure, name=name)
+        self._logger.failure("{name} could not be looked at", failure, name=name)
         self._heard(name)
 
     def _heard(self, name: str) -> None:

@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
     from pathlib import Path
 
-    from cartnet.console.api import Calls
     from cartnet.console.channel import HttpRequest
+    from cartnet.console.requests import Calls
     from cartnet.seams import Seams
 
 TYPES: Final = {

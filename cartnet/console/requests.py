@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 from urllib.parse import parse_qsl, unquote_to_bytes
 
 import msgspec
@@ -20,9 +20,11 @@ from cartnet.wire.shown import shown
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from twisted.internet.defer import Deferred
     from twisted.web.server import Request as HttpRequest
 
     from cartnet.console.routes import Route
+    from cartnet.replica.ports import Caller
 
 _JSON: Final = re.compile(r'application/json\s*(;\s*charset="?utf-8"?\s*)?', re.I)
 _BEARER: Final = re.compile(r"bearer +(\S+)", re.I)
@@ -30,6 +32,13 @@ _PROXIES: Final = re.compile(rb"forwarded|via|x-real-ip|x-forwarded-.*", re.IGNO
 """Headers that proxies add."""
 
 _INTEGER: Final = re.compile(r"-?[0-9]{1,16}")
+
+
+class Calls(Protocol):
+    """Who answers calls (:class:`cartnet.console.calls.ConsoleCalls`)."""
+
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        """Fire with a call's ``ok``; fail with :class:`~cartnet.errors.Refused`."""
 
 
 class Visitor:

@@ -47,7 +47,7 @@ class Console:
         seams: Seams,
         cluster: Cluster,
         clients: Mapping[str, Client],
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param endpoint: where to listen, as a server endpoint string.
@@ -67,11 +67,11 @@ class Console:
             self._catalogue,
             seams,
             timeout,
-            log,
+            logger,
             shop=configuration.shop,
             mail=configuration.mails_links,
         )
-        self._observer = Observer(cluster, self._load, seams, log)
+        self._observer = Observer(cluster, self._load, seams, logger)
         self._carts = Carts(self._router, self._catalogue, seams.clock)
         calls = ConsoleCalls(
             self._router,
@@ -81,19 +81,19 @@ class Console:
             self._carts,
             seams,
             timeout,
-            log,
+            logger,
         )
         meters = Meters()
         calls.on_answer(lambda _, seconds, code: self._load.answered(seconds, code))
         calls.on_answer(meters.answered)
-        self._sockets = WebSockets(calls, seams, timeout, self._load, log)
+        self._sockets = WebSockets(calls, seams, timeout, self._load, logger)
         self._site = Site(
             calls,
             self._sockets.resource,
             self._observer,
             meters,
             seams,
-            log,
+            logger,
             resource("web_console"),
             configuration.metrics_token,
             configuration.shop,

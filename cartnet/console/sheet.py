@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.console.api import Calls
     from cartnet.console.channel import HttpRequest
+    from cartnet.console.requests import Calls
 
 FILTERS: Final = ("status", "delivery", "user", "text", "refund")
 """What ``find_orders`` takes as it is."""
@@ -56,11 +56,11 @@ _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 class OrderSheet:
     """Sends orders as a file, with no more than a page of them in memory."""
 
-    def __init__(self, calls: Calls, clock: IReactorTime, log: Logger) -> None:
-        """:param log: the process's, which keeps why a file has ended too soon."""
+    def __init__(self, calls: Calls, clock: IReactorTime, logger: Logger) -> None:
+        """:param logger: the process's, which keeps why a file has ended too soon."""
         self._calls = calls
         self._clock = clock
-        self._log = log
+        self._logger = logger
 
     async def send(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Answer a request; what is returned is the end of the file.
@@ -95,7 +95,7 @@ class OrderSheet:
                 page = await self._read_patiently(request, wanted)
                 await outlet.write(form.rows(page.orders))
         except Exception:
-            self._log.failure("request {id}: its file is cut off", id=request.id)
+            self._logger.failure("request {id}: its file is cut off", id=request.id)
             request.channel.forceAbortClient()
         finally:
             outlet.close()

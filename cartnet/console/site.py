@@ -41,9 +41,9 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
     from twisted.web.resource import IResource
 
-    from cartnet.console.api import Calls
     from cartnet.console.metrics import Meters
     from cartnet.console.monitors import Reporter
+    from cartnet.console.requests import Calls
     from cartnet.seams import Seams
 
 
@@ -58,7 +58,7 @@ class _Site(server.Site):
         resource: IResource,
         seams: Seams,
         meters: Meters,
-        log: Logger,
+        logger: Logger,
         proxies: Proxies,
     ) -> None:
         super().__init__(
@@ -72,14 +72,14 @@ class _Site(server.Site):
         self.count = meters.requested
         self.seconds = seams.clock.seconds
         self._token_bytes = seams.token_bytes
-        self._log = log
+        self._logger = logger
         self.admit = Uploads().admit
 
     def new_id(self) -> str:
         return new_request_id(self._token_bytes)
 
     def log_failure(self, request_id: str, failure: Failure) -> None:
-        self._log.failure("request {id} broke", failure, id=request_id)
+        self._logger.failure("request {id} broke", failure, id=request_id)
 
     @override
     def startFactory(self) -> None:
@@ -154,7 +154,7 @@ class Site(WrappingFactory):
         reporter: Reporter,
         meters: Meters,
         seams: Seams,
-        log: Logger,
+        logger: Logger,
         folder: Path,
         metrics_token: str | None = None,
         shop: Shop | None = None,
@@ -164,7 +164,7 @@ class Site(WrappingFactory):
         """
         :param sockets: serves ``/ws``.
         :param reporter: knows the cluster.
-        :param log: the process's.
+        :param logger: the process's.
         :param folder: where the pages are.
         :param metrics_token: opens ``/metrics`` to other machines.
         :param shop: named in the pages.
@@ -180,14 +180,14 @@ class Site(WrappingFactory):
             self.monitors,
             Pages(folder, shop),
             seams,
-            log,
+            logger,
             shop or Shop(),
             pictures,
         )
         self._by_address: Counter[str] = Counter()
         self._all_gone: Deferred[None] | None = None
         root = _Root(sockets, self._api.resource)
-        super().__init__(_Site(root, seams, meters, log, proxies))
+        super().__init__(_Site(root, seams, meters, logger, proxies))
 
     @override
     def buildProtocol(self, addr: IAddress | None) -> Any:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from autobahn.twisted.websocket import WebSocketServerProtocol
 from twisted.internet.interfaces import IPushProducer
@@ -28,13 +28,11 @@ from cartnet.limits import (
     WEBSOCKET_PING_SECONDS,
     WEBSOCKET_PONG_SECONDS_MAX,
 )
-from cartnet.replica.serving import Bounds, Serving
+from cartnet.replica.serving import Bounds, Service, Serving
 
 if TYPE_CHECKING:
     from autobahn.websocket.types import ConnectionRequest
     from twisted.python.failure import Failure
-
-    from cartnet.console.sockets import WebSockets
 
 TEXT_ALONE: Final = 1003
 LOGGED_OUT: Final = 4401
@@ -45,6 +43,22 @@ _BOUNDS: Final = Bounds(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
 
 _OF_A_SESSION: Final = frozenset({"watch_cart", "watch_cluster"})
 """Watches that end with the session that they were begun with."""
+
+
+class Owner(Service, Protocol):
+    """Who has all sockets (:class:`cartnet.console.sockets.WebSockets`)."""
+
+    unread_bytes: int
+
+    def came(self, socket: Socket) -> None: ...
+
+    def left(self, socket: Socket) -> None: ...
+
+    def new_id(self) -> str: ...
+
+    def refused(self, who: str, reason: str) -> None: ...
+
+    def is_too_much(self, unread_bytes: int) -> bool: ...
 
 
 class _Errors:
@@ -70,7 +84,7 @@ class Socket(WebSocketServerProtocol):
     supervises = False
     log = _Errors()
 
-    def __init__(self, sockets: WebSockets, address: str, is_secure: bool) -> None:
+    def __init__(self, sockets: Owner, address: str, is_secure: bool) -> None:
         super().__init__()
         self.address = address
         self._is_secure = is_secure

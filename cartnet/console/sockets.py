@@ -62,21 +62,21 @@ class WebSockets:
         seams: Seams,
         request_timeout: float,
         load: Load,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param request_timeout: after so many seconds, and a grace, a request that has
             no answer is answered with ``timeout``.
         """
         self.clock = seams.clock
-        self.log = log
+        self.log = logger
         self.answer_seconds_max = request_timeout + ANSWER_BACKSTOP_SECONDS
         self.unread_bytes = 0
         self.resource: IResource = _Resource(self)
         self._calls = calls
         self._token_bytes = seams.token_bytes
         self._load = load
-        self._refusals = Refusals(log, seams.clock)
+        self._refusals = Refusals(logger, seams.clock)
         # In the order in which they came; a dict, since sets have none.
         self._sockets: dict[Socket, None] = {}
         self._in_flight = 0
