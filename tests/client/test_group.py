@@ -3,6 +3,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
+from twisted.internet.defer import CancelledError
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.client.group import GroupClient
@@ -69,6 +70,23 @@ class FindingTests(Calling):
         self.assertEqual(self.client.leader, "s1r1")
         self.assertEqual(len(self.members[1].conversations), 1)
         self.assertEqual(self.members[0].asked_for, [])
+
+    def test_given_up(self) -> None:
+        """A call that is cancelled, at its first sending or later, is sent no more."""
+        for seconds in (0, 0.5):
+            self.lead(0)
+            self.call()
+            self.members[0].answer = lambda request: error("unavailable")
+            asked = self.client.call("checkout", {}, resend=True)
+            self.clock.run_for(seconds)
+
+            asked.cancel()
+            self.clock.run_for(0.01)
+            self.members[0].asked_for.clear()
+            self.clock.run_for(5)
+
+            self.failureResultOf(asked, CancelledError)
+            self.assertEqual(self.members[0].asked_for, [])
 
     def test_follows_directions(self) -> None:
         """``not_leader`` with an address leads straight there."""
