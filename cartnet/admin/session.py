@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 
-from cartnet.admin.commands import VERBS, Commands, changes, misuse
+from cartnet.admin.commands import Commands, changes, misuse
 from cartnet.admin.lines import printable
 from cartnet.admin.replies import Reply, reply_text
 from cartnet.errors import OUTCOME_UNKNOWN, Refused
@@ -22,6 +22,7 @@ from cartnet.limits import (
 )
 from cartnet.topology.address import is_loopback
 from cartnet.wire.shown import one_line
+from cartnet.wire.verbs import VERBS
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -47,7 +48,7 @@ class Said:
     after: After = After.STAY
 
 
-class Gate:
+class PasswordLock:
     """The admin password, and patience with those who guess it."""
 
     def __init__(self, clock: IReactorTime, password: str | None) -> None:
@@ -93,11 +94,11 @@ class Session:
         self,
         clock: IReactorTime,
         commands: Commands,
-        gate: Gate,
+        lock: PasswordLock,
         cluster_name: str,
         who: str,
         host: str | None,
-        log: Logger,
+        logger: Logger,
         ration: Ration,
     ) -> None:
         """Serve one connection.
@@ -108,14 +109,14 @@ class Session:
         """
         self._clock = clock
         self._commands = commands
-        self._gate = gate
+        self._lock = lock
         self._cluster_name = cluster_name
         self._who = who
         self._host = host or ""
         self._is_local = host is None or is_loopback(host)
-        self._log = log
+        self._logger = logger
         self._ration = ration
-        self._is_open = not gate.closed
+        self._is_open = not lock.closed
 
     async def answer(self, line: bytes) -> Said:
         """Do what a line asks; whatever it holds, there is one reply."""
@@ -141,7 +142,7 @@ class Session:
                 outcome += f": {refused.message}"
             text = reply_text(refused, as_json)
         if is_done or self._ration.admits():
-            self._log.info(
+            self._logger.info(
                 "admin {who}: {command}: {outcome}",
                 who=self._who,
                 command=_audited(words),
@@ -150,7 +151,7 @@ class Session:
         return Said(text, after)
 
     def _has_logged_in(self, words: list[str]) -> bool:
-        return self._gate.closed and words[0] == "password"
+        return self._lock.closed and words[0] == "password"
 
     async def _bounded(self, words: list[str]) -> tuple[Reply, After]:
         done = Deferred.fromCoroutine(self._do(words))
@@ -164,7 +165,7 @@ class Session:
         except Refused:
             raise
         except Exception:
-            self._log.failure("admin {who}: a command failed", who=self._who)
+            self._logger.failure("admin {who}: a command failed", who=self._who)
             raise Refused(
                 "internal", "that failed for a reason that the log has"
             ) from None
@@ -174,7 +175,7 @@ class Session:
             case ["quit"]:
                 return Reply(("bye",), "bye"), After.CLOSE
             case ["password", typed]:
-                self._gate.check(self._host, typed)
+                self._lock.check(self._host, typed)
                 self._is_open = True
                 return Reply(("ok",), "ok"), After.STAY
             case []:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-from twisted.internet.defer import Deferred, FirstError, gatherResults
+from twisted.internet.defer import FirstError, gatherResults
 
 from cartnet.calls.guarded import Guarded
 from cartnet.calls.order_feed import OrderFeed, Subscription
@@ -60,35 +60,29 @@ class OrderRoutes:
         rights: Rights,
         feed: OrderFeed,
         clock: IReactorTime,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         self._routing = routing
         self._rights = rights
         self._feed = feed
         self._clock = clock
-        self._log = log
+        self._logger = logger
         self._ids = ids
         self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
-            "list_orders": self._ask_own_shard,
             "get_order": self._get,
             "cancel_order": self._cancel,
             "find_orders": self._find,
-            "mark_order": self._handle,
-            "confirm_payment": self._handle,
-            "confirm_refund": self._handle,
             "watch_orders": self._watch,
             "list_order_events": self._list_events,
         }
-
-    async def _ask_own_shard(self, asked: Asked) -> object:
-        return await self._routing.forward(asked, self._routing.shard_of(asked.request))
 
     async def _get(self, asked: Asked) -> object:
         if self._rights.concern(asked.request.session):
             await self._confirm(asked)
         else:
+            own = self._routing.shard_of(asked.request)
             try:
-                return await self._ask_own_shard(asked)
+                return await self._routing.forward(asked, own)
             except Refused as refused:
                 if refused.code != "not_found" or not await self._is_staffs(asked):
                     raise
@@ -98,22 +92,15 @@ class OrderRoutes:
     async def _cancel(self, asked: Asked) -> object:
         concerned = self._rights.concern(asked.request.session)
         if concerned or await self._is_staffs(asked):
-            return await self._handle(asked)
+            return await self.pass_on(asked)
         shard = self._routing.shard_of(asked.request)
         return await self._routing.forward(asked, shard, write=True)
 
-    async def _handle(self, asked: Asked) -> object:
+    async def pass_on(self, asked: Asked) -> object:
         """Have an order's shard do what somebody of the staff asks for."""
         by = await self._confirm(asked)
         shard, _ = await self._look_up(asked.args.order, asked)
-        request = asked.request
-        return await shard.call(
-            request.call,
-            {**msgspec.to_builtins(asked.args), "by": by},
-            key=request.key or self._routing.new_key(),
-            resend=True,
-            deadline=asked.deadline,
-        )
+        return await self._routing.vouch(asked, shard, by)
 
     async def _is_staffs(self, asked: Asked) -> bool:
         """Whether a shopper has the right as well."""
@@ -150,9 +137,7 @@ class OrderRoutes:
         if "user" in wanted:
             wanted["user"] = _folded(wanted["user"])
         asking = [
-            Deferred.fromCoroutine(
-                shard.call("find_orders", wanted, resend=True, deadline=asked.deadline)
-            )
+            shard.call("find_orders", wanted, resend=True, deadline=asked.deadline)
             for shard in self._routing.shards.values()
         ]
         try:
@@ -176,10 +161,10 @@ class OrderRoutes:
         return Watching(
             lambda sink: Guarded(
                 sink,
-                Subscription(self._feed, after, sink, self._log),
+                Subscription(self._feed, after, sink, self._logger),
                 confirm,
                 self._clock,
-                self._log,
+                self._logger,
             )
         )
 

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.calls import offers
+from cartnet.shop.answers import Cart
 from cartnet.shop.takings import shipping_of
+from cartnet.wire.answers import PricedCart, PricedLine
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -16,46 +18,11 @@ if TYPE_CHECKING:
     from cartnet.topology.shop import Terms
 
 
-class BareLine(msgspec.Struct):
-    item: str
-    quantity: int
-
-
-class BareCart(msgspec.Struct):
-    """What a shard answers."""
-
-    version: int
-    items: list[BareLine]
-    pending: str | None
+class _Answered(Cart, frozen=True):
     stale: bool = False
-    checkout_takes: tuple[str, ...] = ()
 
 
-class PricedLine(msgspec.Struct):
-    """A line; name and price are null where the catalogue has no such item."""
-
-    item: str
-    name: str | None
-    quantity: int
-    price: int | None
-
-
-class PricedCart(msgspec.Struct, omit_defaults=True):
-    """What a balancer answers; lines without a price are not in the total.
-
-    :ivar shipping: its part of the total, where the shop says what it costs to send.
-    """
-
-    version: int
-    items: list[PricedLine]
-    total: int
-    pending: str | None
-    stale: bool = False
-    checkout_takes: tuple[str, ...] = ()
-    shipping: int | None = None
-
-
-_CART = msgspec.json.Decoder(BareCart)
+_CART = msgspec.json.Decoder(_Answered)
 
 
 def priced(
@@ -79,8 +46,9 @@ def priced(
     if lines:
         shipping = shipping_of(total, terms.shipping, terms.shipping_free_from)
         total += shipping or 0
-    offered = offers.of_checkout(version)
-    takes = tuple(name for name in cart.checkout_takes if name in offered)
+    takes, offered = cart.checkout_takes, offers.of_checkout(version)
+    if takes != offered:
+        takes = tuple([name for name in takes if name in offered])
     return PricedCart(
         cart.version, lines, total, cart.pending, cart.stale, takes, shipping
     )

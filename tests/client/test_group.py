@@ -3,7 +3,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import CancelledError
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.client.group import GroupClient
@@ -33,8 +33,8 @@ class Calling(SynchronousTestCase):
 
     def call(self, client: GroupClient | None = None, **options: Any) -> Any:
         options = {"call": "checkout", "args": {}, "resend": True, **options}
-        coroutine = (client or self.client).call(**options)
-        return msgspec.json.decode(self.group.run(coroutine))
+        asked = (client or self.client).call(**options)
+        return msgspec.json.decode(self.group.run(asked))
 
     def refused(self, **options: Any) -> Refused:
         with self.assertRaises(Refused) as caught:
@@ -46,8 +46,8 @@ class Calling(SynchronousTestCase):
         """Make a call and let it go on; its result appears in the list."""
         options = {"call": "checkout", "args": {}, "resend": True, **options}
         results: list[Any] = []
-        coroutine = self.client.call(**options)
-        Deferred.fromCoroutine(coroutine).addBoth(results.append)
+        asked = self.client.call(**options)
+        asked.addBoth(results.append)
         return results
 
 
@@ -70,6 +70,23 @@ class FindingTests(Calling):
         self.assertEqual(self.client.leader, "s1r1")
         self.assertEqual(len(self.members[1].conversations), 1)
         self.assertEqual(self.members[0].asked_for, [])
+
+    def test_given_up(self) -> None:
+        """A call that is cancelled, at its first sending or later, is sent no more."""
+        for seconds in (0, 0.5):
+            self.lead(0)
+            self.call()
+            self.members[0].answer = lambda request: error("unavailable")
+            asked = self.client.call("checkout", {}, resend=True)
+            self.clock.run_for(seconds)
+
+            asked.cancel()
+            self.clock.run_for(0.01)
+            self.members[0].asked_for.clear()
+            self.clock.run_for(5)
+
+            self.failureResultOf(asked, CancelledError)
+            self.assertEqual(self.members[0].asked_for, [])
 
     def test_follows_directions(self) -> None:
         """``not_leader`` with an address leads straight there."""

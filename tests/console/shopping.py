@@ -53,7 +53,10 @@ class Client:
         self._shopping = shopping
         self._memory = memory
 
-    async def call(
+    def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
+        return Deferred.fromCoroutine(self._call(*args, **options))
+
+    async def _call(
         self,
         call: str,
         args: Any = None,
@@ -84,17 +87,8 @@ class Cluster:
         self.topology = topology
         self.told: list[tuple[str, str]] = []
 
-    async def kill(self, name: str) -> None:
-        self._tell("kill", name)
-
-    async def start(self, name: str) -> None:
-        self._tell("start", name)
-
-    async def restart(self, name: str) -> None:
-        self._tell("restart", name)
-
-    async def inject(self, fault: str, name: str) -> None:
-        self._tell(fault, name)
+    async def control(self, verb: str, name: str) -> None:
+        self._tell(verb, name)
 
     async def transfer(self, group: str, target: str) -> None:
         self._tell(f"transfer {group}", target)

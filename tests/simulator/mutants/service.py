@@ -138,11 +138,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M52", "balancers give each sending a key of its own")
 def _(replace: Replace) -> None:
-    async def forward(
+    def forward(
         self: Any, asked: Any, group: Any, args: Any = None, *, write: bool = False
     ) -> Any:
         asked.request = msgspec.structs.replace(asked.request, key=None)
-        return await former(self, asked, group, args, write=write)
+        return former(self, asked, group, args, write=write)
 
     former = replace(Routing, "forward", forward)
 
@@ -211,7 +211,7 @@ def _(replace: Replace) -> None:
     async def operate(self: Any, asked: Any) -> Any:
         raise Refused("forbidden", "only the operator may change the inventory")
 
-    replace(CatalogueRoutes, "_operate", operate)
+    replace(CatalogueRoutes, "pass_on", operate)
 
 
 @mutant("M70", "accounts are made under no key")
