@@ -187,7 +187,7 @@ PINNED = {
     "M103": pinned(1, "A1", **HANDLED),
     "M104": pinned(1, "I4 O2 O1 F1", **HANDLED),
     "M105": pinned(1, "S5 S4 S7", **BUSY, sale=0),
-    "M110": pinned(1, "S6 S4 K3", **BUSY, objects_kept=1),
+    "M110": pinned(1, "S6 S4 K3 O1", **BUSY, **LONELY, objects_kept=1),
     "M111": pinned(1, "R5 S4", **BUSY),
     "M112": pinned(1, "S4", "crash", **BUSY, log_kept=5),
     "M113": pinned(2, "R12", "product pause", **BUSY),
