@@ -331,8 +331,8 @@ RECOUNT_SHARE_MAX: Final = 0.05
 DIGESTS_KEPT_MAX: Final = 256
 """Digests recorded; the oldest are forgotten first."""
 
-RECOUNT_ROWS_AT_ONCE: Final = 512
-"""Rows hashed between two looks whether a recount is still wanted."""
+SCAN_ROWS_AT_ONCE: Final = 512
+"""Rows that a recount or a snapshot reads in one step."""
 
 DATABASE_WRITERS_MAX: Final = 16
 """Transactions that one process has under way in a database, each on a connection."""

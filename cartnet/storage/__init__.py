@@ -13,6 +13,7 @@ Read in this order::
     folders.py      names that outlast a power cut
     lock.py         one process a file
     claims.py       before the reactor runs: may this replica have this file?
+    scanning.py     all rows of a table, some hundred in one step
     seals.py        whether a file is as it was when it was closed
     syncs.py        syncs that have failed, whatever SQLite says
     database.py     threads and connections, over adbapi

@@ -12,14 +12,15 @@ failing disk: :func:`recount` does.
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from cartnet.limits import DIGEST_ENTRIES, DIGESTS_KEPT_MAX, RECOUNT_ROWS_AT_ONCE
+from cartnet.limits import DIGEST_ENTRIES, DIGESTS_KEPT_MAX
 from cartnet.shop.layout import HASH_BYTES, hashed
 from cartnet.shop.state import TABLES
 from cartnet.storage import journal
+from cartnet.storage.scanning import chunks
 from cartnet.storage.schema import machine_tables
 
 if TYPE_CHECKING:
@@ -222,7 +223,7 @@ def recount(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
     total = 0
     for table in machine_tables(cursor):
         row_hash = hasher(table)
-        for chunk in _chunks(cursor, table):
+        for chunk in chunks(cursor, table):
             check()
             total += sum(map(row_hash, chunk))
     return in_hex(total)
@@ -276,14 +277,6 @@ def _unsound(cursor: Cursor) -> str | None:
     return None if found == "ok" else found
 
 
-def _chunks(cursor: Cursor, table: str) -> Iterator[list[tuple[object, ...]]]:
-    columns = ", ".join(_quoted(each) for each in _columns(cursor, table))
-    # NOT INDEXED: the rows themselves, never a copy of theirs in an index.
-    cursor.execute(f"SELECT {columns} FROM {_quoted(table)} NOT INDEXED")  # noqa: S608 (names from the schema, quoted)
-    while chunk := cursor.fetchmany(RECOUNT_ROWS_AT_ONCE):
-        yield chunk
-
-
 def _stored(cursor: Cursor) -> str | None:
     cursor.execute("SELECT digest FROM digest WHERE one = 1")
     row = cursor.fetchone()
@@ -306,15 +299,6 @@ def _has_table(cursor: Cursor, name: str) -> bool:
     return cursor.fetchone() is not None
 
 
-def _columns(cursor: Cursor, table: str) -> list[str]:
-    cursor.execute(f"PRAGMA table_info({_quoted(table)})")
-    return [row[1] for row in cursor.fetchall()]
-
-
 def in_hex(total: int) -> str:
     """Return the digest of rows whose hashes add up to ``total``."""
     return f"{total % _MODULUS:0{2 * HASH_BYTES}x}"
-
-
-def _quoted(name: str) -> str:
-    return '"' + name.replace('"', '""') + '"'

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from cartnet.seams import Cursor
     from cartnet.storage.transaction import Writer
 
-Row = list[int | str | None]
+Row = tuple[int | str | None, ...]
 
 _decode = msgspec.json.Decoder(list[tuple[str, list[Row]]]).decode
 
@@ -63,9 +63,8 @@ class Incoming:
         try:
             if self._total is not None:
                 self._total += sum(
-                    digest.row_hash((table, *row))
+                    sum(map(digest.hasher(table), some))
                     for table, some in _decode(rows)
-                    for row in some
                 )
         except (msgspec.MsgspecError, UnicodeEncodeError):
             self._total = None  # No rows at all: nothing can make them fit.

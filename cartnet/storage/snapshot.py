@@ -8,21 +8,25 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import chain
 from tempfile import SpooledTemporaryFile
-from typing import IO, TYPE_CHECKING, Any
+from types import NoneType
+from typing import IO, TYPE_CHECKING
 from weakref import finalize
 
 import msgspec
 
 from cartnet.limits import SNAPSHOT_MEMORY_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX
 from cartnet.shop.group import version
+from cartnet.shop.layout import Row
 from cartnet.shop.tables import Tables
 from cartnet.storage import journal, owner, schema
+from cartnet.storage.scanning import chunks
 
 if TYPE_CHECKING:
     from cartnet.seams import Cursor
 
-Rows = list[tuple[str, list[list[Any]]]]
+Rows = list[tuple[str, list[Row]]]
 """Rows of some tables, each table's under its name."""
 
 
@@ -92,16 +96,21 @@ def _parts(cursor: Cursor) -> Iterator[Rows]:
     part: Rows = []
     room = SNAPSHOT_PART_BYTES_MAX
     for table in schema.machine_tables(cursor):
-        rows: list[list[Any]] = []
+        rows: list[Row] = []
         part.append((table, rows))
-        cursor.execute(f"SELECT * FROM {table}")  # noqa: S608 # our own table's name
-        while (row := cursor.fetchone()) is not None:
-            assert all(value is None or type(value) in (int, str) for value in row)
-            rows.append(list(row))
-            room -= len(msgspec.json.encode(rows[-1]))
-            if room <= 0:
-                yield part
-                rows = []
-                part = [(table, rows)]
-                room = SNAPSHOT_PART_BYTES_MAX
+        for chunk in chunks(cursor, table):
+            assert set(map(type, chain(*chunk))) <= {int, str, NoneType}
+            size = len(msgspec.json.encode(chunk))
+            if size < room:
+                rows += chunk
+                room -= size
+                continue
+            for row in chunk:
+                rows.append(row)
+                room -= len(msgspec.json.encode(row))
+                if room <= 0:
+                    yield part
+                    rows = []
+                    part = [(table, rows)]
+                    room = SNAPSHOT_PART_BYTES_MAX
     yield part
