@@ -325,6 +325,19 @@ MARKER_SECONDS: Final = 10.0
 RECOUNT_SECONDS: Final = 60.0
 """Between two recounts of a replica's tables against their digest, at least."""
 
+CHECKED_FIRST_BYTES_MAX: Final = 8 * 1024 * 1024
+"""A file that holds no more has its tables recounted before it serves, which takes some
+tenths of a second. With a larger one the replica starts unchecked."""
+
+FIRST_RECOUNT_SECONDS: Final = 2.0
+"""From an unchecked start to the recount: the election and the replay go first."""
+
+FIRST_RECOUNT_APART_SECONDS: Final = 10.0
+"""What each member before it adds to that: about as long as a million rows take."""
+
+RECOUNT_BRIEF_SECONDS_MAX: Final = 1.0
+"""Members whose recounts take longer take turns."""
+
 RECOUNT_SHARE_MAX: Final = 0.05
 """Of the time, what a replica's recounts take: large tables are counted less often."""
 
@@ -374,9 +387,9 @@ DATABASE_LEADER_SECONDS: Final = 1.0
 DATABASE_TRIES_MAX: Final = 50
 """How often a transaction is begun anew that others were in the way of."""
 
-REST_SECONDS: Final = 0.005
-"""How long a recount pauses behind these, which take about a third of that: whoever
-shops meanwhile shares the interpreter with it."""
+REST_SECONDS: Final = 0.003
+"""How long a recount pauses behind ``SCAN_ROWS_AT_ONCE``, which take about a third of
+that: whoever shops meanwhile shares the interpreter with it."""
 
 LAG_NOTED_ENTRIES: Final = 100
 """A follower that is this far behind is worth a line in the leader's log."""

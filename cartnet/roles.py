@@ -29,6 +29,7 @@ from cartnet.client.group import GroupClient
 from cartnet.consensus.timing import Ticks
 from cartnet.front.front import Front
 from cartnet.limits import (
+    CHECKED_FIRST_BYTES_MAX,
     GARBAGE_OBJECTS_MIN,
     SWITCH_INTERVAL_SECONDS,
     TICK_SECONDS,
@@ -296,12 +297,15 @@ class Replicas:
         hasher: Hasher | None = None,
         groups: DatabaseGroups | None = None,
         reactor: Any = None,
+        checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
     ) -> None:
         """
         :param reactor: what connects to webhooks and mail servers, if there are any.
         :param hasher: of passwords; argon2id by default.
         :param groups: where a database has the groups' objects: what answers for them.
+        :param checked_first_bytes: with a larger file a replica starts unchecked.
         """
+        self._checked_first_bytes = checked_first_bytes
         self._reactor = reactor
         self._groups = groups
         self._plan = plan
@@ -368,6 +372,7 @@ class Replicas:
             machine_for(group.kind),
             Owner.of(configuration.topology.cluster, group, name),
             seams.token_bytes,
+            self._checked_first_bytes,
         )
         clients = group_clients(configuration, seams, name)
         catalogue = Catalogue(clients[configuration.topology.inventory.name])

@@ -53,23 +53,14 @@ class Connection(Protocol):
 class Worker(Protocol):
     """One connection to one file and one thread that uses it, job after job."""
 
-    @property
-    def sealed(self) -> bool:
-        """Whether the file was, before the first job, as a sealing :meth:`close` had
-        left it. Ask from the first job on."""
-
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         """Call ``job(connection)`` in the thread; fire with its result or failure."""
 
     def interrupt(self) -> None:
         """Make the statement in hand fail; nothing happens where there is none."""
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
-        """Finish the job in hand, close the connection, end the thread, then fire.
-
-        :param seal: says in the thread, behind the last job, whether the file is as it
-            should be. No other connection is open then.
-        """
+    def close(self) -> Deferred[None]:
+        """Finish the job in hand, close the connection, end the thread, then fire."""
 
 
 class Disk(Protocol):

@@ -143,7 +143,7 @@ class Follower:
 
     def _answer(self, leader: str, round_: int) -> None:
         hears: tuple[str, ...] = ()
-        if self.raft.preference.is_preferred_to(leader):
+        if self.raft.preference.checked:
             hears = tuple(sorted(self.raft.connected))
         index = self.raft.digests.last_index
         digest = self.raft.digests.own(index) or ""

@@ -49,7 +49,7 @@ class Leader:
         next_index = raft.log.last_index + 1
         self.progress = {voter: Progress(next_index) for voter in raft.voters}
         self.reads = Reads()
-        self._hand_over = HandOver(raft.preference.preferred, raft.ticks)
+        self._hand_over = HandOver(raft.preference, raft.ticks)
         self._hand_over_ticks = 0
         self._timeout_now_sent = False
         self._round = 0
@@ -126,7 +126,7 @@ class Leader:
                 self.handing_over_to = None
         elif raft.hand_over_pause.over:
             if raft.disk_stalls:
-                target = self._who_could_lead(heard)
+                target = raft.successor(heard)
             else:
                 target = self._hand_over.target(raft.name, heard, self.progress)
             if target is not None:
@@ -134,13 +134,6 @@ class Leader:
 
     def put_off(self, sender: str, asked: PreVote) -> None:
         """Who asks cannot hear this leader, or not yet: heartbeats will tell."""
-
-    def _who_could_lead(self, heard: frozenset[str]) -> str | None:
-        """The most preferred voter that holds all that is committed."""
-        for voter in self.raft.voters:
-            if voter in heard and self.raft.has_caught_up(voter):
-                return voter
-        return None
 
     def voted(self) -> None:
         raise AssertionError("a leader has its own vote")

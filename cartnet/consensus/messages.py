@@ -194,6 +194,8 @@ class HeartbeatReply(
 ):
     """``hears`` are the voters heard from lately, the sender's own name left out.
 
+    A sender whose tables are unchecked names none, so that it is handed no office.
+
     :ivar digest_index: the newest index whose digest was recorded, 0 for none.
     :ivar digest: of the machine's tables there.
     :ivar clock_ms: what the sender's own clock says, likewise.

@@ -2,6 +2,8 @@
 
 A replica's rank lengthens its election delay, and a leader hands its office over to a
 voter of a smaller rank. Neither touches who may vote for whom.
+
+A replica whose tables are unchecked since its start ranks behind all checked ones.
 """
 
 from __future__ import annotations
@@ -14,7 +16,10 @@ from cartnet.consensus.timing import Ticks
 
 
 class Preference:
-    """One replica's place in the order, and the delays that follow from it."""
+    """One replica's place in the order, and the delays that follow from it.
+
+    :ivar checked: whether its tables have been found right since its start.
+    """
 
     def __init__(
         self,
@@ -24,6 +29,7 @@ class Preference:
         random: Random,
         *,
         lexical: bool = True,
+        checked: bool = True,
     ) -> None:
         """
         :param order: the voters, most preferred first.
@@ -35,23 +41,22 @@ class Preference:
         self._ticks = ticks
         self._random = random
         self._lexical = lexical
+        self.checked = checked
+        self.others = tuple(voter for voter in order if voter != name)
 
     def rank(self, without: str | None = None) -> int:
-        """How many voters go before this one, ``without`` left out.
+        """How many voters may go before this one, ``without`` left out.
 
         It also spreads the elections of those whom nobody prefers.
         """
         order = [voter for voter in self._order if voter != without]
-        return order.index(self._name)
-
-    def is_preferred_to(self, other: str) -> bool:
-        return self._lexical and self._order.index(self._name) < self._order.index(
-            other
-        )
+        return order.index(self._name) + (0 if self.checked else len(order))
 
     @property
     def preferred(self) -> tuple[str, ...]:
-        """The voters that this one hands its office over to."""
+        """The voters that this one hands its office over to, if they are checked."""
+        if not self.checked:
+            return self.others
         return self._order[: self.rank()] if self._lexical else ()
 
     def election_ticks(self) -> int:
@@ -81,19 +86,20 @@ class HandOver:
 
     A voter has caught up when, for ``ticks.caught_up``, each heartbeat found it at the
     commit index of two heartbeats earlier. It must also hear every voter that the
-    leader hears, else its election would cut somebody off.
+    leader hears, else its election would cut somebody off. One that is unchecked says
+    that it hears nobody.
     """
 
-    def __init__(self, preferred: tuple[str, ...], ticks: Ticks) -> None:
+    def __init__(self, preference: Preference, ticks: Ticks) -> None:
         self._ticks = ticks
-        self._preferred = preferred
-        self._ticks_caught_up = dict.fromkeys(preferred, 0)
+        self._preference = preference
+        self._ticks_caught_up = dict.fromkeys(preference.others, 0)
         self._commits: deque[int] = deque(maxlen=3)
 
     def heartbeat(self, commit_index: int, progress: dict[str, Progress]) -> None:
         """A heartbeat leaves now: see who has kept up since the last."""
         self._commits.append(commit_index)
-        for voter in self._preferred:
+        for voter in self._preference.preferred:
             if (
                 progress[voter].match_index >= self._commits[0]
                 and progress[voter].ticks_unheard < self._ticks.election
@@ -106,7 +112,7 @@ class HandOver:
         self, name: str, heard: frozenset[str], progress: dict[str, Progress]
     ) -> str | None:
         """The most preferred voter that should lead now, None where there is none."""
-        for voter in self._preferred:
+        for voter in self._preference.preferred:
             hears_all = heard - {voter} <= progress[voter].hears | {voter}
             if (
                 voter in heard

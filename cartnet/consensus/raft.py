@@ -16,7 +16,7 @@ What arrives during the transaction fills the next Ready: that is the group comm
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from random import Random
 from typing import Protocol
@@ -158,6 +158,7 @@ class Raft:
         applied_index: int = 0,
         admitted: bool = True,
         lexical: bool = True,
+        checked: bool = True,
     ) -> None:
         assert log.base_index <= applied_index <= commit_index <= log.last_index
         assert hard_state.term >= log.last_term
@@ -165,7 +166,9 @@ class Raft:
         self.voters = voters
         self.others = tuple(voter for voter in voters if voter != name)
         self.ticks = ticks
-        self.preference = Preference(name, voters, ticks, random, lexical=lexical)
+        self.preference = Preference(
+            name, voters, ticks, random, lexical=lexical, checked=checked
+        )
         self.hand_over_pause = HandOverPause(ticks)
         self.log = log
         self.term = hard_state.term
@@ -232,6 +235,14 @@ class Raft:
             and self.role.progress[voter].streaming
             and self.role.progress[voter].match_index >= self.commit_index
         )
+
+    def successor(self, among: Collection[str]) -> str | None:
+        """Who of some voters should lead next: one that holds all that is committed,
+        with checked tables if there is such a one. Leaders alone."""
+        assert isinstance(self.role, Leader)
+        progress = self.role.progress
+        able = [v for v in self.voters if v in among and self.has_caught_up(v)]
+        return min(able, key=lambda voter: not progress[voter].hears, default=None)
 
     def match_index(self, voter: str) -> int:
         """The last index that ``voter`` is known to hold, as far as a leader knows."""

@@ -173,15 +173,11 @@ class _GatedWorker:
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         return self._worker.run(job).addBoth(self._gate.held)
 
-    @property
-    def sealed(self) -> bool:
-        return self._worker.sealed
-
     def interrupt(self) -> None:
         self._worker.interrupt()
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
-        return self._worker.close(seal=seal)
+    def close(self) -> Deferred[None]:
+        return self._worker.close()
 
 
 # --- network -------------------------------------------------------------------------

@@ -68,7 +68,7 @@ class Office:
         if not targets:
             return
         # One that is behind may not catch up within HAND_OVER_SECONDS_MAX.
-        target = next(filter(raft.has_caught_up, targets), targets[0])
+        target = raft.successor(able) or targets[0]
         lost: Deferred[None] = Deferred()
         self._lost = lost
         lost.addTimeout(HAND_OVER_SECONDS_MAX, self._clock)

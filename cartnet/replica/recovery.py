@@ -15,7 +15,7 @@ from cartnet.replica.formation import Formation
 from cartnet.replica.meeting import Meeting
 from cartnet.replica.office import Office
 from cartnet.replica.report import Report
-from cartnet.replica.scrubber import Scrubber
+from cartnet.replica.scrubber import Scrubber, Turns
 from cartnet.replica.upgrading import Upgrading
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ def recover(
     :param recounts: see :class:`~cartnet.replica.scrubber.Scrubber`.
     """
     driver = Driver(
-        _raft(recovered, membership, seams),
+        _raft(recovered, membership, seams, checked=not storage.unchecked),
         storage,
         seams.clock,
         surroundings,
@@ -111,13 +111,23 @@ def recover(
         seams.clock,
         log,
     )
+    order = membership.group.preference
+    turns = Turns(order.index(membership.name), len(order), seams.wall)
     scrubber = Scrubber(
-        driver, storage.recount, recounts, seams.clock, surroundings.failed_by, log
+        driver,
+        storage.recount,
+        recounts,
+        turns,
+        seams.clock,
+        surroundings.failed_by,
+        log,
     )
     return Parts(driver, meeting, upgrading, office, report, scrubber)
 
 
-def _raft(recovered: Recovered, membership: Membership, seams: Seams) -> Raft:
+def _raft(
+    recovered: Recovered, membership: Membership, seams: Seams, *, checked: bool
+) -> Raft:
     return Raft(
         membership.name,
         membership.group.preference,
@@ -135,4 +145,5 @@ def _raft(recovered: Recovered, membership: Membership, seams: Seams) -> Raft:
         applied_index=recovered.applied_index,
         admitted=recovered.founders.get(membership.name) == recovered.file_id,
         lexical=membership.lexical,
+        checked=checked,
     )

@@ -25,7 +25,12 @@ from cartnet.replica.gate import Gate
 from cartnet.replica.listener import Listener, take_port
 from cartnet.replica.log_time import LogTime
 from cartnet.replica.recovery import Parts, recover
-from cartnet.replica.scrubber import condemns_file, is_disk_trouble
+from cartnet.replica.scrubber import (
+    condemns_file,
+    explain,
+    is_disk_trouble,
+    is_unexplained,
+)
 from cartnet.replica.status import Heartbeat as Pulse
 from cartnet.replica.status import Status
 from cartnet.replica.ticker import Ticker
@@ -172,7 +177,8 @@ class Replica:
         """What another start may mend ends this replica; all else ends the start."""
         if self._ended:
             return None
-        if not (is_damage(reason.value) or is_disk_trouble(reason)):
+        known = is_damage(reason.value) or is_disk_trouble(reason)
+        if not (known or self._storage.unchecked):
             return reason
         self.failed_by(reason)
         return None
@@ -200,21 +206,24 @@ class Replica:
         parts.driver.resume()
         parts.meeting.start()
         self._ticker.start()
-        parts.scrubber.start(now=recovered.sealed)
+        parts.scrubber.start()
         if self._started is not None:
             self._started()
 
     def crash(self) -> Deferred[None]:
         """End as by SIGKILL: no farewell, no reply, no write after this returns."""
+        self._fall_silent()
+        ended = DeferredList([self._close_port(), self._storage.crash()])
+        # What waits at the gate finds that all is over.
+        self.gate.open()
+        return ended.addCallback(self._crashed)
+
+    def _fall_silent(self) -> None:
         # Connections first: what ends below must not be able to say so.
         self._listener.abort()
         if self._parts is not None:
             self._parts.meeting.abort()
         self._end()
-        ended = DeferredList([self._close_port(), self._storage.crash()])
-        # What waits at the gate finds that all is over.
-        self.gate.open()
-        return ended.addCallback(self._crashed)
 
     def _crashed(self, _: object) -> None:
         if not self.file_is_lost:
@@ -376,9 +385,17 @@ class Replica:
 
     def failed_by(self, reason: Failure) -> None:
         """Stop for good: a belief was broken, or the disk failed."""
-        self._storage.condemned |= condemns_file(reason)
         if self._ended:
             return
+        if self._storage.unchecked and is_unexplained(reason):
+            # Damaged rows may have broken it, and would again at each start.
+            self._log.error("the tables are checked, after {why!r}", why=reason.value)
+            self._fall_silent()
+            explain(reason, self._storage.examine(), self._fail)
+        else:
+            self._fail(reason)
+
+    def _fail(self, reason: Failure) -> None:
         if condemns_file(reason):
             self.begins_anew = self.file_is_lost = True
             self._log.error("this replica begins anew: {why}", why=reason.value)

@@ -17,6 +17,7 @@ from zope.interface import implementer
 
 from cartnet.calls.passwords import SALT_BYTES
 from cartnet.client.group import GroupClient
+from cartnet.limits import CHECKED_FIRST_BYTES_MAX
 from cartnet.roles import Replicas, group_clients
 from cartnet.simulator.network import Link
 from cartnet.simulator.options import OPERATOR_PASSWORD
@@ -130,6 +131,7 @@ class SimulatedCluster:
     :ivar stopped: told of each replica that stops by itself for its disk.
     :ivar stepped: told, after each step of a replica, whose it was.
     :ivar behind: the hosts that have the former release; from their next start on.
+    :ivar checked_first_bytes: with a larger file a replica starts unchecked.
     """
 
     def __init__(
@@ -156,6 +158,7 @@ class SimulatedCluster:
         self.stopped: Callable[[Replica], None] | None = None
         self.stepped: Callable[[Replica], None] | None = None
         self.behind: set[str] = set()
+        self.checked_first_bytes = CHECKED_FIRST_BYTES_MAX
         self._former = former
         self._written = configuration
         self._plan = Plan(self.configuration, self.topology.names)
@@ -182,7 +185,13 @@ class SimulatedCluster:
         """Put together a replica of the release that its host has."""
         seams, logs = self.world.hosts[name].seams, cast("Logs", self.logs)
         if name not in self.behind:
-            return Replicas(self._plan, seams, logs, QuickHasher()).make(name)
+            return Replicas(
+                self._plan,
+                seams,
+                logs,
+                QuickHasher(),
+                checked_first_bytes=self.checked_first_bytes,
+            ).make(name)
         assert self._former is not None
         return self._former.replica(name, self._written, seams, logs, QuickHasher())
 

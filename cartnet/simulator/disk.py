@@ -333,9 +333,6 @@ class SimulatedWorker:
     A crash in between leaves what was committed, and nobody told.
     """
 
-    # So every start holds the tables against their digest.
-    sealed = False
-
     def __init__(self, disk: SimulatedDisk, file: File, read_only: bool) -> None:
         self._disk = disk
         self._file = file
@@ -356,7 +353,7 @@ class SimulatedWorker:
         if self._started:
             self._file.interrupted = True
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
+    def close(self) -> Deferred[None]:
         assert self._closing is None
         self._closing = Deferred()
         if not self._process.alive:

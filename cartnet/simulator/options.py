@@ -92,6 +92,7 @@ class Options:
         acknowledgements, as it does on Linux.
     :ivar former: where the release is that the cluster is upgraded from, None where it
         has always had this one.
+    :ivar large_files: whether replicas start unchecked, unless bytes are flipped.
     :ivar sale: as ``roaming``, ``following`` and ``terms`` (:class:`Demand`).
     """
 
@@ -115,6 +116,7 @@ class Options:
     faults_while_forming: bool = False
     user_timeout: bool = True
     former: Path | None = None
+    large_files: bool = False
     sale: int = 0
     roaming: bool = False
     following: bool = False
@@ -210,6 +212,7 @@ def draw(seed: int, former: Path | None = None) -> Options:
         faults_while_forming=Random(f"{seed} birth").random() < 0.3,
         user_timeout=Random(f"{seed} user timeout").random() < 0.7,
         former=former if Random(f"{seed} upgrade").random() < UPGRADED else None,
+        large_files=Random(f"{seed} large files").random() < 0.3,
         sale=random.choice((0, 0, 0, 8, 30)),
         roaming=random.random() < 0.5,
         following=random.random() < 0.4,

@@ -104,6 +104,10 @@ class Run:
         self.cluster = SimulatedCluster(
             seed, options.configuration, options.link, former, options.terms
         )
+        # Who serves from damaged rows before they are checked may answer wrongly: a
+        # known limit, which the checks would find.
+        if options.large_files and "flipped byte" not in options.faults:
+            self.cluster.checked_first_bytes = 0
         world = self.cluster.world
         self._seed = seed
         self._options = options

@@ -14,7 +14,6 @@ Read in this order::
     lock.py         one process a file
     claims.py       before the reactor runs: may this replica have this file?
     scanning.py     all rows of a table, some hundred in one step
-    seals.py        whether a file is as it was when it was closed
     syncs.py        syncs that have failed, whatever SQLite says
     database.py     threads and connections, over adbapi
     storage.py      what a replica holds in its hand

@@ -21,7 +21,6 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.internet.threads import deferToThreadPool
 
 from cartnet.limits import REST_SECONDS
-from cartnet.storage import seals
 from cartnet.storage.syncs import SyncWatch
 
 if TYPE_CHECKING:
@@ -122,7 +121,6 @@ class ThreadWorker:
         self._connection: Any = None
         self._connection_lock = threading.Lock()
         self._closed: Deferred[None] | None = None
-        self.sealed = False
         self._pool = adbapi.ConnectionPool(
             module,
             f"{path.as_uri()}?mode={'ro' if read_only else 'rwc'}",
@@ -136,11 +134,6 @@ class ThreadWorker:
             cp_openfun=self._opened,
             cp_reactor=reactor,
         )
-        if not read_only:
-            self._pool.threadpool.callInThread(self._unseal)
-
-    def _unseal(self) -> None:
-        self.sealed = seals.unseal(self._path)
 
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         assert self._closed is None, "a closed worker has no jobs"
@@ -166,12 +159,12 @@ class ThreadWorker:
             if self._connection is not None:
                 self._connection.interrupt()
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
+    def close(self) -> Deferred[None]:
         assert self._closed is None, "a worker is closed once"
         # The connection is closed in its own thread, behind the last job, because the
         # last one of a file copies the whole WAL: the reactor must not wait for that.
         self._closed = deferToThreadPool(
-            self._reactor, self._pool.threadpool, self._disconnect, seal
+            self._reactor, self._pool.threadpool, self._disconnect
         )
         return self._closed.addBoth(self._ended)
 
@@ -182,14 +175,12 @@ class ThreadWorker:
             del self._writers[self._path]
         return result
 
-    def _disconnect(self, seal: Callable[[], bool] | None) -> None:
+    def _disconnect(self) -> None:
         with self._connection_lock:
             connection, self._connection = self._connection, None
         if connection is not None:
             self._pool.disconnect(connection)
         self._syncs.close()
-        if seal is not None and seal():
-            seals.seal(self._path)
 
     def _opened(self, connection: Any) -> None:
         """Set a new connection up, in its thread."""
@@ -230,8 +221,6 @@ _PRAGMAS: Final = (
 class SharedWorker:
     """The writer's connection lent to readers, where two would not be safe."""
 
-    sealed = False
-
     def __init__(self, writer: ThreadWorker) -> None:
         self._writer = writer
 
@@ -248,7 +237,7 @@ class SharedWorker:
     def interrupt(self) -> None:
         self._writer.interrupt()
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
+    def close(self) -> Deferred[None]:
         """Fire at once: the connection and its thread are the writer's."""
         return succeed(None)
 

@@ -31,8 +31,7 @@ if TYPE_CHECKING:
 DIGITS_SHOWN_MIN: Final = 16
 """Of digests that people are shown; of hexadecimal ones, 64 bits."""
 
-# Each row gives the interpreter up. Where threads fight for it, three counts at once
-# take three times as long as one after the other.
+# Threads that fight for the interpreter take longer than one after the other.
 _ONE_COUNTS: Final = threading.Lock()
 
 _MODULUS: Final = 1 << (8 * HASH_BYTES)
@@ -120,16 +119,16 @@ def due(index: int, command: bytes) -> bool:
 def open_tables(
     cursor: Cursor,
     *,
-    sealed: bool = False,
+    bytes_max: int | None = None,
     check: Callable[[], None] = lambda: None,
-) -> None:
+) -> bool:
     """Make what keeps the digest, and hold what is kept against the tables.
 
     Call it once the machine's tables are there.
 
-    :param sealed: the file is as it was when it was closed, with its digest right.
+    :param bytes_max: the rows of a file that holds more are not read now.
     :param check: called in between where this takes long; what it raises ends it.
-
+    :return: whether the rows were read.
     :raises StateDamaged: they differ.
     :raises cartnet.storage.journal.Damaged: a recorded digest is not what was written.
     """
@@ -143,16 +142,17 @@ def open_tables(
         " digest TEXT NOT NULL, checksum INTEGER NOT NULL)"
     )
     recorded(cursor)
-    if sealed and not fresh:
-        return
+    if not fresh and bytes_max is not None and _bytes_used(cursor) > bytes_max:
+        return False
     with _ONE_COUNTS:
         check()
         if fresh:
             keep(cursor, recount(cursor, check))
-            return
+            return True
         difference = compare(cursor, check).difference
     if difference is not None:
         raise StateDamaged(difference)
+    return True
 
 
 # --- Read ----------------------------------------------------------------------------
@@ -275,6 +275,14 @@ def _unsound(cursor: Cursor) -> str | None:
     cursor.execute("PRAGMA integrity_check(1)")
     (found,) = cursor.fetchone()
     return None if found == "ok" else found
+
+
+def _bytes_used(cursor: Cursor) -> int:
+    cursor.execute(
+        "SELECT (page_count - freelist_count) * page_size"
+        " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+    )
+    return int(cursor.fetchone()[0])
 
 
 def _stored(cursor: Cursor) -> str | None:

@@ -18,7 +18,7 @@ from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
 from cartnet import versions
-from cartnet.limits import CACHE_BYTES_MAX, CACHE_ENTRIES_MAX
+from cartnet.limits import CACHE_BYTES_MAX, CACHE_ENTRIES_MAX, CHECKED_FIRST_BYTES_MAX
 from cartnet.shop import group
 from cartnet.shop.layout import create
 from cartnet.storage import claims, digest, incoming, journal, owner, schema, snapshot
@@ -79,7 +79,6 @@ class Recovered:
     :ivar founders: file ids of the group's first members by name; empty before.
     :ivar group_id: None until the machine has applied the group's first command.
     :ivar version: of the machine's tables.
-    :ivar sealed: whether it was as it had been closed: its tables were not read then.
     """
 
     hard_state: HardState
@@ -96,7 +95,6 @@ class Recovered:
     starts: int = 1
     lives: dict[str, Life] = field(default_factory=dict)
     version: int = versions.FIRST
-    sealed: bool = False
 
 
 def _undecodable(reason: Failure) -> NoReturn:
@@ -117,7 +115,8 @@ class Storage:
     number of reads and writes, then :meth:`close` or :meth:`crash`, after which
     another Storage may open the file.
 
-    :ivar condemned: it is not what it should be, whatever its own digest says.
+    :ivar unchecked: it was opened without a look at its rows, and no recount has found
+        them right since.
     """
 
     def __init__(
@@ -127,11 +126,14 @@ class Storage:
         machine: Machine,
         owner: Owner,
         token_bytes: Callable[[int], bytes],
+        checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
     ) -> None:
         """Touch nothing yet.
 
         :param token_bytes: chance, for the id of a fresh file.
+        :param checked_first_bytes: a file that holds more is opened unchecked.
         """
+        self._checked_first_bytes = checked_first_bytes
         self._path = path
         self._disk = disk
         self._machine = machine
@@ -147,7 +149,7 @@ class Storage:
         self._reader: Worker | None = None
         self._passing: list[Worker] = []
         self._lock: FileLock | None = None
-        self._crashed = self.condemned = False
+        self._crashed = self.unchecked = False
         self._ending = False
         self._ended = False
         self._waiting_for_end: list[Deferred[None]] = []
@@ -300,7 +302,21 @@ class Storage:
             self._check_goes_on()
             self._disk.rest()
 
-        return self._pass(partial(digest.compare, check=check))
+        def recounted(comparison: Comparison) -> Comparison:
+            if comparison.difference is None:
+                self.unchecked = False
+            return comparison
+
+        return self._pass(partial(digest.compare, check=check)).addCallback(recounted)
+
+    def examine(self) -> Deferred[Comparison]:
+        """Recount for a replica that has failed: also behind a write that has."""
+
+        def check() -> None:
+            if self._ending:
+                raise Closed
+
+        return self._pass(partial(digest.compare, check=check), Fence())
 
     def _check_goes_on(self) -> None:
         """:raises Closed, Fenced: nobody waits any more for what takes long."""
@@ -308,7 +324,9 @@ class Storage:
         if self._ending:
             raise Closed
 
-    def _pass(self, query: Callable[[Cursor], T]) -> Deferred[T]:
+    def _pass(
+        self, query: Callable[[Cursor], T], fence: Fence | None = None
+    ) -> Deferred[T]:
         """Run a long query on a connection, and in a thread, of its own."""
         if self._ending:
             return self._refuse()
@@ -321,7 +339,7 @@ class Storage:
             self._passing.remove(worker)
             return worker.close().addCallback(lambda _: result)
 
-        passing = self._run(worker, ReaderJob(query, self._fence))
+        passing = self._run(worker, ReaderJob(query, fence or self._fence))
         return passing.addErrback(_undecodable).addBoth(passed)
 
     def stage(self, part: int, rows: bytes) -> Deferred[None]:
@@ -426,9 +444,8 @@ class Storage:
             owner.renew(cursor, self._owner)
             incoming.forget(cursor)
         create(cursor, self._machine.kinds)
-        assert self._writer is not None
-        digest.open_tables(
-            cursor, sealed=self._writer.sealed, check=self._check_goes_on
+        self.unchecked = not digest.open_tables(
+            cursor, bytes_max=self._checked_first_bytes, check=self._check_goes_on
         )
         schema.keep(cursor)
         state = journal.state(cursor)
@@ -459,7 +476,6 @@ class Storage:
             starts=starts,
             lives=owner.lives(meta),
             version=group.version(tables),
-            sealed=self._writer.sealed,
         )
 
     def _open_reader(self, recovered: Recovered) -> Recovered:
@@ -499,8 +515,6 @@ class Storage:
         return waiting
 
     async def _close_workers(self) -> None:
-        # Where somebody was looking for damage, the next start does.
-        sound = self._reader is not None and not self._passing
         # The reader first: the last connection of a file to go copies its WAL, and a
         # read-only one cannot.
         try:
@@ -510,10 +524,7 @@ class Storage:
                 await self._reader.close()
         finally:
             if self._writer is not None:
-                await self._writer.close(seal=self._is_sound if sound else None)
-
-    def _is_sound(self) -> bool:
-        return self._fence.open and not self.condemned
+                await self._writer.close()
 
     def _release(self, result: Failure | None) -> None:
         self._ended = True

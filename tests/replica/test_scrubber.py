@@ -5,6 +5,7 @@ from __future__ import annotations
 import sqlite3
 from contextlib import closing
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, NoReturn, cast
@@ -18,7 +19,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.errors import Refused
 from cartnet.limits import MARKER_SECONDS, RECOUNT_SECONDS, RECOUNT_SHARE_MAX
 from cartnet.replica.driver import Outdated
-from cartnet.replica.scrubber import Scrubber, condemns_file, is_disk_trouble
+from cartnet.replica.scrubber import Scrubber, Turns, condemns_file, is_disk_trouble
 from cartnet.storage.journal import Damaged
 from cartnet.storage.storage import Closed
 from tests.replica.listening import logger
@@ -64,7 +65,11 @@ class FailureTests(SynchronousTestCase):
 class OverloadedLeader:
     """As much of a driver as a scrubber sees, with no room for another proposal."""
 
-    raft = SimpleNamespace(may_serve=True, log=SimpleNamespace(last_index=1))
+    raft = SimpleNamespace(
+        may_serve=True,
+        log=SimpleNamespace(last_index=1),
+        preference=SimpleNamespace(checked=True),
+    )
     asked = 0
 
     def propose(self, _: object) -> NoReturn:
@@ -82,6 +87,7 @@ class MarkerTests(SynchronousTestCase):
             cast("Any", driver),
             lambda: Deferred(),
             DeferredLock(),
+            Turns(0, 3, clock.seconds),
             clock,
             failures.append,
             Logger(),
@@ -94,6 +100,24 @@ class MarkerTests(SynchronousTestCase):
 
         self.assertEqual((driver.asked, failures), (2, []))
         scrubber.stop()
+
+
+class TurnTests(SynchronousTestCase):
+    def test_never_at_once(self) -> None:
+        """Members that began together count apart, each within its share of time."""
+        for members, took in ((3, 2.0), (3, 15.0), (5, 15.0), (3, 200.0)):
+            spans = []
+            for place in range(members):
+                clock, own = Clock(), took * (1 + place / 50)
+                turns = Turns(place, members, clock.seconds)
+                for _ in range(50):
+                    clock.advance(own)
+                    rest = turns.next_seconds(own)
+                    self.assertLessEqual(own / (own + rest), RECOUNT_SHARE_MAX)
+                    clock.advance(rest)
+                    spans.append((clock.seconds(), clock.seconds() + own))
+            for (_, end), (beginning, _) in pairwise(sorted(spans)):
+                self.assertLessEqual(end, beginning)
 
 
 class RecountTests(SynchronousTestCase):
@@ -116,6 +140,7 @@ class RecountTests(SynchronousTestCase):
             cast("Any", OverloadedLeader()),
             recount,
             self.recounts,
+            Turns(0, 3, self.clock.seconds),
             self.clock,
             self.failures.append,
             logger(self.events),

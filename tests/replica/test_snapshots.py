@@ -65,8 +65,6 @@ class SlowDisk:
 
 
 class SlowWorker:
-    sealed = False
-
     def __init__(self, disk: SlowDisk, worker: InlineWorker) -> None:
         self.disk = disk
         self.worker = worker

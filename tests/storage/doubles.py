@@ -82,8 +82,6 @@ def storage(
 class InlineWorker:
     """Runs every job at once, in the caller's thread."""
 
-    sealed = False
-
     def __init__(self, connection: Any, set_up: Callable[[], object]) -> None:
         self._connection = connection
         self._set_up = set_up
@@ -101,7 +99,7 @@ class InlineWorker:
     def interrupt(self) -> None:
         """No statement is ever in hand when somebody else runs."""
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
+    def close(self) -> Deferred[None]:
         self._connection.close()
         return succeed(None)
 

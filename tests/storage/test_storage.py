@@ -186,9 +186,7 @@ class ThreadedTests(StorageCase):
         self.assertEqual(set(modes.values()), {0o600})
         await store.close()
         left = sorted(path.name for path in self.path.parent.iterdir())
-        self.assertEqual(left, ["s1r0.db", "s1r0.db.lock", "s1r0.db.seal"])
-        seal = self.path.with_name("s1r0.db.seal")
-        self.assertEqual(stat.S_IMODE(seal.stat().st_mode), 0o600)
+        self.assertEqual(left, ["s1r0.db", "s1r0.db.lock"])
 
     async def test_readers_cannot_write(self) -> None:
         """A query that writes fails; the file and later queries are unharmed."""

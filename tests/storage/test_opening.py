@@ -1,61 +1,24 @@
-"""Files that are as they were when they were closed need not be read row by row."""
+"""Small files are read row by row when they are opened, large ones later."""
 
 from __future__ import annotations
 
 import threading
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 from unittest import mock
 
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred
-from twisted.trial.unittest import SynchronousTestCase, TestCase
+from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
 from cartnet.consensus.messages import HardState
-from cartnet.storage import digest, seals
+from cartnet.limits import CHECKED_FIRST_BYTES_MAX
+from cartnet.storage import digest
 from cartnet.storage.database import ThreadedDisk
-from cartnet.storage.storage import Closed, StateDamaged, Storage, Write
+from cartnet.storage.storage import Closed, Damaged, StateDamaged, Storage, Write
 from tests.storage.doubles import entry, numbered, sqlite, storage
-
-
-class SealTests(SynchronousTestCase):
-    """The file beside the file."""
-
-    @override
-    def setUp(self) -> None:
-        self.path = Path(self.mktemp())
-        self.path.write_bytes(b"rows")
-        seals.seal(self.path)
-
-    def test_whole(self) -> None:
-        """A seal counts once: whoever opens the file next may change it."""
-        self.assertEqual(
-            [seals.unseal(self.path), seals.unseal(self.path)], [True, False]
-        )
-
-    def test_another_byte(self) -> None:
-        self.path.write_bytes(b"rowt")
-
-        self.assertFalse(seals.unseal(self.path))
-
-    def test_more_than_the_file(self) -> None:
-        """A log beside it belongs to the file."""
-        log = self.path.with_name(f"{self.path.name}-wal")
-        log.write_bytes(b"more")
-        self.assertFalse(seals.unseal(self.path))
-
-        seals.seal(self.path)
-        log.unlink()
-
-        self.assertFalse(seals.unseal(self.path))
-
-    def test_no_file(self) -> None:
-        self.path.unlink()
-
-        self.assertFalse(seals.unseal(self.path))
-        seals.seal(self.path)
-        self.assertFalse(seals.unseal(self.path))
 
 
 class StartTests(TestCase):
@@ -81,34 +44,61 @@ class StartTests(TestCase):
         await store.write(Write(HardState(1), numbered(1, 9), 9))
         return store
 
-    async def test_closed(self) -> None:
-        """A file that was closed in order is as it was then."""
+    def edit(self, *statements: str) -> None:
+        with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
+            for statement in statements:
+                connection.execute(statement)
+
+    async def large(self) -> None:
+        store, _ = await self.opened()
+        padded = entry(1, 1, b"1" * CHECKED_FIRST_BYTES_MAX)
+        await store.write(Write(HardState(1), (padded,)))
+        await store.crash()
+
+    async def test_small(self) -> None:
         await (await self.written()).close()
 
-        self.assertFalse((await self.opened())[1])
+        store, read = await self.opened()
 
-    async def test_crashed(self) -> None:
-        await (await self.written()).crash()
+        self.assertEqual((read, store.unchecked), (True, False))
 
-        self.assertTrue((await self.opened())[1])
-
-    async def test_changed_meanwhile(self) -> None:
+    async def test_small_and_changed(self) -> None:
+        """Pages that are free make no file a large one."""
         await (await self.written()).close()
-        with sqlite.connect(self.path) as connection:
-            connection.execute("UPDATE till SET sum = sum + 1")
-        connection.close()
+        self.edit(
+            f"CREATE TABLE former AS SELECT zeroblob({CHECKED_FIRST_BYTES_MAX})",
+            "DROP TABLE former",
+            "UPDATE till SET sum = sum + 1",
+        )
 
         with self.assertRaises(StateDamaged):
             await self.opened()
 
-    async def test_after_a_failed_write(self) -> None:
-        """What a failed write may have left is looked at."""
-        store = await self.written()
-        failed = store.write(Write(entries=(entry(10, 1, b"oops"),), commit_index=10))
-        await self.assertFailure(failed, ValueError)
-        await store.close()
+    async def test_large(self) -> None:
+        """It is unchecked until a recount has found it right."""
+        await self.large()
 
-        self.assertTrue((await self.opened())[1])
+        store, read = await self.opened()
+        self.assertEqual((read, store.unchecked), (False, True))
+        await store.recount()
+
+        self.assertFalse(store.unchecked)
+
+    async def test_large_and_changed(self) -> None:
+        await self.large()
+        self.edit("UPDATE till SET sum = sum + 1")
+        store, _ = await self.opened()
+
+        self.assertIsNotNone((await store.recount()).difference)
+        self.assertTrue(store.unchecked)
+
+    async def test_large_with_another_term(self) -> None:
+        """All but the machine's tables is checked at once, whatever the size."""
+        await self.large()
+        self.edit("UPDATE hard_state SET term = 7")
+
+        with self.assertRaises(Damaged):
+            await self.opened()
 
     async def test_one_at_a_time(self) -> None:
         """Who is closed while another's tables are read does not begin with its own."""

@@ -1,0 +1,128 @@
+"""Replicas with large files take part before their tables are checked (S4, L2)."""
+
+from __future__ import annotations
+
+from twisted.python.failure import Failure
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.limits import FIRST_RECOUNT_APART_SECONDS, FIRST_RECOUNT_SECONDS
+from cartnet.replica import scrubber
+from cartnet.simulator.cluster import SimulatedCluster
+from tests.simulator.running import assert_clean
+
+NAMES = ("it0", "it1", "it2")
+
+CHECKED_SECONDS = FIRST_RECOUNT_SECONDS + 2 * FIRST_RECOUNT_APART_SECONDS + 1
+"""By then the last of three has been checked."""
+
+
+class UncheckedTests(SynchronousTestCase):
+    """An inventory each of whose files is a large one from its next start on."""
+
+    def setUp(self) -> None:
+        self.cluster = SimulatedCluster(seed=5)
+        self.cluster.start(*NAMES)
+        self.cluster.run_for(3)
+        self.cluster.checked_first_bytes = 0
+
+    def restart(self, *names: str, sql: str = "") -> None:
+        self.cluster.kill(*names)
+        if sql:
+            self.cluster.cursor(names[0]).execute(sql)
+        self.cluster.start(*names)
+
+    def check_late(self) -> None:
+        self.patch(scrubber, "FIRST_RECOUNT_SECONDS", 20.0)
+
+    def said(self, part: str) -> list[str]:
+        return [line.split()[1] for line in self.cluster.logs.lines if part in line]
+
+    def elected(self, *, after: str = "", seconds: float = 1) -> str | None:
+        self.cluster.run_until(
+            lambda: self.cluster.leader("it") not in (None, after), seconds_max=seconds
+        )
+        return self.cluster.leader("it")
+
+    def assert_rebuilt(self, name: str, seconds: float) -> None:
+        cluster = self.cluster
+        cluster.run_until(
+            lambda: self.said("begins anew") == [name], seconds_max=seconds
+        )
+        cluster.run_for(5)
+        self.assertTrue(cluster.all_count("it"))
+        self.assertEqual(cluster.tables(name), cluster.tables("it1"))
+
+    def test_all_unchecked(self) -> None:
+        """They elect within a second, and are checked in turn under that leader."""
+        self.restart(*NAMES)
+
+        self.assertEqual((self.elected(), self.said("and sound")), ("it0", []))
+        term = self.cluster.replicas["it0"].term
+        self.cluster.run_for(CHECKED_SECONDS)
+        self.assertEqual(self.said("and sound"), list(NAMES))
+        self.assertEqual(self.cluster.replicas["it0"].term, term)
+
+    def test_no_office_before_the_check(self) -> None:
+        self.check_late()
+        self.restart("it0")
+
+        self.assertEqual(self.elected(), "it1")
+        self.assertEqual(self.elected(after="it1", seconds=25), "it0")
+        self.assertEqual(self.said("and sound"), ["it0"])
+
+    def test_a_checked_one_wins(self) -> None:
+        self.restart("it1")
+        self.cluster.run_for(2)
+        self.cluster.kill("it0")
+
+        self.assertEqual(self.elected(), "it2")
+
+    def test_who_stops_chooses_a_checked_one(self) -> None:
+        self.restart("it1")
+        self.cluster.run_for(2)
+        self.cluster.replicas["it0"].stop()
+
+        self.assertEqual(self.elected(after="it0"), "it2")
+
+    def test_an_unchecked_leader_yields(self) -> None:
+        """Also to the last in the order."""
+        self.check_late()
+        self.cluster.kill("it2")
+        self.restart("it0", "it1")
+        self.assertEqual(self.elected(), "it0")
+        self.cluster.checked_first_bytes = 2**30
+        self.cluster.start("it2")
+
+        self.assertEqual(self.elected(after="it0", seconds=5), "it2")
+
+    def test_damaged_follower(self) -> None:
+        self.restart("it2", sql="UPDATE items SET stock = 7")
+
+        self.assert_rebuilt("it2", CHECKED_SECONDS)
+
+    def test_damaged_leader(self) -> None:
+        self.restart(*NAMES, sql="UPDATE items SET stock = 7")
+
+        self.assert_rebuilt("it0", FIRST_RECOUNT_SECONDS + 1)
+
+    def test_damage_that_breaks_a_write(self) -> None:
+        """A replica that does not live to see its recount is rebuilt all the same."""
+        self.check_late()
+        self.restart(*NAMES, sql="UPDATE digest SET digest = 'no number'")
+
+        self.assert_rebuilt("it0", 2)
+
+    def test_a_mistake_of_ours(self) -> None:
+        """It costs no sound file."""
+        self.restart("it2")
+        self.cluster.run_for(1)
+        replica = self.cluster.replicas["it2"]
+
+        replica.failed_by(Failure(ZeroDivisionError()))
+
+        self.assertRaises(ZeroDivisionError, self.cluster.run_for, 1)
+        self.assertFalse(replica.file_is_lost)
+
+    def test_whole_run(self) -> None:
+        faults = ("crash leader", "crash all", "power cut", "wiped disk")
+        assert_clean(3, large_files=True, faults=faults, pause_seconds=1.0)
