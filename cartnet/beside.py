@@ -8,10 +8,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from cartnet.backups import Schedule
 from cartnet.calls.duties import Together
-from cartnet.calls.order_feed import OrderFeed
-from cartnet.calls.shard_ids import ShardIds
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -54,6 +51,8 @@ def beside_inventory(
     if telling is not None:
         parts.append(telling)
     if configuration.backups is not None:
+        from cartnet.backups import Schedule
+
         source = configuration.source
         parts.append(Schedule(configuration.backups, source, reactor, seams, log))
     return Together(*parts) if parts else None
@@ -75,6 +74,8 @@ def _deliveries(
     if not configuration.webhooks and configuration.mail is None:
         return None
     # Here, since what it needs takes a moment to import.
+    from cartnet.calls.order_feed import OrderFeed
+    from cartnet.calls.shard_ids import ShardIds
     from cartnet.deliveries.delivery import Delivery
     from cartnet.deliveries.receivers import Deliveries, receivers, warning
 

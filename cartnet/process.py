@@ -17,8 +17,6 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 import cartnet
-from cartnet.admin.holder import holder
-from cartnet.admin.protocol import AdminFactory, AdminProtocol
 from cartnet.errors import Refused
 from cartnet.limits import CONSOLE_ALONE_SECONDS_MAX, LEADER_POLL_SECONDS
 from cartnet.observability.terminal import complain, give_up, say
@@ -39,6 +37,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort
     from twisted.logger import Logger
 
+    from cartnet.admin.protocol import AdminFactory, AdminProtocol
     from cartnet.console.service import Console
     from cartnet.observability.logs import Logs
     from cartnet.seams import Seams
@@ -235,6 +234,8 @@ class Process(Service):
         try:
             self._admin_port = listen(self._reactor, text, self._admin, "admin")
         except StartError:
+            from cartnet.admin.holder import holder
+
             # Another process of this cluster may have it.
             cluster = self._plan.configuration.topology.cluster
             optional = not (self._plan.whole or self._plan.admin_given)
@@ -247,6 +248,8 @@ class Process(Service):
         return f"telnet {place.host} {place.port}, or: cartnet ctl list"
 
     def _admin_factory(self) -> AdminFactory:
+        from cartnet.admin.protocol import AdminFactory
+
         return AdminFactory(
             self._clock,
             self._cluster,
@@ -297,7 +300,8 @@ class Process(Service):
         )
         self._plan = replace(self._plan, configuration=configuration)
         self._cluster.chaos = configuration.chaos
-        self._admin.factory = self._admin_factory()
+        if self._admin_port is not None:
+            self._admin.factory = self._admin_factory()
         if self._console is not None:
             self._console.configure(configuration)
         if isinstance(self._supervisor, ChildProcesses):

@@ -3,11 +3,13 @@
 The way through the code starts here: a :class:`~cartnet.topology.placement.Plan` says
 what this process runs, and each of its replicas is put together from a file, a Raft, a
 port, and the calls of its kind of group.
+
+What only some processes need is imported where it is put together: imports are most of
+the time that a start takes.
 """
 
 from __future__ import annotations
 
-import gc
 import sys
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -19,18 +21,11 @@ from twisted.logger import Logger
 
 from cartnet.beside import beside_inventory, link_mail
 from cartnet.calls.catalogue import Catalogue
-from cartnet.calls.directory import DirectoryCalls, located_by
-from cartnet.calls.inventory import InventoryCalls
-from cartnet.calls.password_file import PasswordFile
 from cartnet.calls.passwords import Argon2Hasher, Hasher, Passwords
-from cartnet.calls.router import Router
-from cartnet.calls.shard import ShardCalls
 from cartnet.client.group import GroupClient
 from cartnet.consensus.timing import Ticks
-from cartnet.front.front import Front
 from cartnet.limits import (
     CHECKED_FIRST_BYTES_MAX,
-    GARBAGE_OBJECTS_MIN,
     SWITCH_INTERVAL_SECONDS,
     TICK_SECONDS,
 )
@@ -40,10 +35,8 @@ from cartnet.process import Process
 from cartnet.replica.gate import Gate
 from cartnet.replica.gated import gated
 from cartnet.replica.membership import Membership
-from cartnet.replica.replica import Replica
 from cartnet.shop.machine import machine_for
 from cartnet.storage.owner import Owner, StartError
-from cartnet.storage.storage import Storage
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.cluster import Cluster
@@ -57,6 +50,7 @@ if TYPE_CHECKING:
     from cartnet.engines import DatabaseGroups
     from cartnet.front.local import LocalClient
     from cartnet.replica.ports import Calls
+    from cartnet.replica.replica import Replica
     from cartnet.seams import Seams
     from cartnet.shop.store import Store
     from cartnet.supervisor.hosting import HostedReplica, Supervisor
@@ -102,9 +96,6 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         # A dozen writer threads hand the interpreter to each other and to the reactor:
         # each hand-over waits for this long.
         sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
-        # To look for cycles among all that is in memory holds a busy replica up, and
-        # hardly ever finds one.
-        gc.set_threshold(GARBAGE_OBJECTS_MIN)
         replicas = Replicas(plan, bare, logs, groups=groups, reactor=reactor)
         supervisor = replicas.supervisor = InProcess(
             seams.clock,
@@ -323,6 +314,8 @@ class Replicas:
         """
         if self._groups is None:
             return self.make(name)
+        from cartnet.front.front import Front
+
         configuration = self._plan.configuration
         seams = secured(configuration, self._seams, name)
         return Front(
@@ -350,6 +343,9 @@ class Replicas:
 
         :raises StartError: that cannot be had.
         """
+        from cartnet.replica.replica import Replica
+        from cartnet.storage.storage import Storage
+
         configuration = self._plan.configuration
         timing = configuration.timing
         group = configuration.topology.group_of(name)
@@ -417,6 +413,9 @@ class Replicas:
         topology, timeout = configuration.topology, configuration.timing.request_timeout
         match group.kind:
             case "balancer":
+                from cartnet.calls.directory import DirectoryCalls, located_by
+                from cartnet.calls.router import Router
+
                 located = located_by(store, seams.clock)
                 router = Router(
                     topology,
@@ -435,6 +434,8 @@ class Replicas:
                     store, router, shards, seams, timeout, log, broken
                 )
             case "shard":
+                from cartnet.calls.shard import ShardCalls
+
                 inventory = clients[topology.inventory.name]
                 return ShardCalls(
                     store,
@@ -448,6 +449,9 @@ class Replicas:
                     link_mail(configuration, self._reactor, seams, log),
                 )
             case "inventory":
+                from cartnet.calls.inventory import InventoryCalls
+                from cartnet.calls.password_file import PasswordFile
+
                 return InventoryCalls(
                     store,
                     seams,

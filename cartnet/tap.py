@@ -6,6 +6,7 @@ Nothing imported here at module level may import the reactor, or ``twistd
 
 from __future__ import annotations
 
+import gc
 import re
 from collections.abc import Sequence
 from functools import partial
@@ -17,6 +18,7 @@ from twisted.python import usage
 from typing_extensions import override
 
 from cartnet import __version__
+from cartnet.limits import GARBAGE_OBJECTS_MIN
 from cartnet.observability.terminal import complain, give_up
 from cartnet.topology.configuration import ConfigurationError, load
 from cartnet.topology.placement import make_plan
@@ -143,6 +145,9 @@ def _wait_for_names(hosts: Sequence[str]) -> None:
 
 def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it so
     """Make the service that runs what the options come to."""
+    # To look for cycles among all that is in memory holds a busy replica up, and hardly
+    # ever finds one. That goes for the imports below, too.
+    gc.set_threshold(GARBAGE_OBJECTS_MIN)
     from twisted.internet import reactor
 
     from cartnet.outside import allow_descriptors, keep_steady_time

@@ -1,0 +1,55 @@
+"""A process imports what its role needs: imports are most of the time of a start."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from tests.system.clusters import running
+
+OWN = {
+    "lb0": {"cartnet.calls.directory", "cartnet.calls.router"},
+    "s1r0": {"cartnet.calls.shard", "cartnet.checkout.coordinator"},
+    "it0": {"cartnet.calls.inventory"},
+}
+
+UNASKED = {
+    "autobahn",
+    "cartnet.admin",
+    "cartnet.backups",
+    "cartnet.console",
+    "cartnet.deliveries",
+    "cartnet.front",
+    "cartnet.postgresql",
+    "cartnet.sheets",
+    "cartnet.simulator",
+    "cartnet.tools",
+    "cartnet.transport.tls",
+    "klein",
+    "twisted.mail",
+    "twisted.web",
+}
+"""What a replica has no use for, unless its configuration or options say so."""
+
+
+class ImportTests(SynchronousTestCase):
+    def test_a_process_a_replica(self) -> None:
+        """A replica that serves has its own kind's calls, and no other kind's."""
+        watched = UNASKED.union(*OWN.values())
+        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+            # The first twistd of an installation reads everybody's plugins.
+            cluster.start_all()
+            cluster.stop()
+            cluster.environment["PYTHONPROFILEIMPORTTIME"] = "1"
+            cluster.start_each()
+            cluster.stop()
+            found = {}
+            for name in OWN:
+                said = cluster.folder / f"{name}.err"
+                lines = re.compile(r"(?m)^import time:.*\| +(.+)\n")
+                found[name] = watched.intersection(lines.findall(said.read_text()))
+                said.write_text(lines.sub("", said.read_text()))
+
+        self.assertEqual(found, OWN)
