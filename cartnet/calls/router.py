@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet import versions
 from cartnet.calls.account_routes import AccountRoutes
-from cartnet.calls.answering import Asked
+from cartnet.calls.answering import Asked, Method
 from cartnet.calls.catalogue_routes import CatalogueRoutes
 from cartnet.calls.order_feed import OrderFeed
 from cartnet.calls.order_routes import OrderRoutes
-from cartnet.calls.pricing import PricedCart, priced
+from cartnet.calls.pricing import priced
 from cartnet.calls.rights import Rights
 from cartnet.calls.routing import Routing
 from cartnet.calls.shard_ids import ShardIds
@@ -21,10 +22,13 @@ from cartnet.calls.shop_info import info_of
 from cartnet.calls.staff_routes import StaffRoutes
 from cartnet.errors import Refused
 from cartnet.topology.shop import Shop
-from cartnet.wire.definitions import decode_arguments
+from cartnet.wire.answers import PricedCart
+from cartnet.wire.call import Via
+from cartnet.wire.definitions import CALLS
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
+    from twisted.python.failure import Failure
 
     from cartnet.calls.catalogue import Catalogue
     from cartnet.calls.homes import Located
@@ -54,7 +58,7 @@ class Router:
         catalogue: Catalogue,
         seams: Seams,
         request_timeout: float,
-        log: Logger,
+        logger: Logger,
         located: Located | None = None,
         version: Callable[[], int] = lambda: versions.NEWEST,
         shop: Shop | None = None,
@@ -72,31 +76,40 @@ class Router:
         self._feed = OrderFeed(routing.inventory, ids, seams.clock, request_timeout)
         self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock)
         accounts = AccountRoutes(routing, rights, self._shop, seams.clock, located)
-        self._methods: dict[str, Callable[[Asked], Awaitable[object]]] = {
+        orders = OrderRoutes(routing, ids, rights, self._feed, seams.clock, logger)
+        staff = StaffRoutes(routing, rights, accounts, seams)
+        ways: dict[Via, Method] = {
+            "session": self._pass_on,
+            "account": accounts.pass_on,
+            "order": orders.pass_on,
+            "catalogue": self._items.pass_on,
+            "inventory": staff.pass_on,
+        }
+        self._methods: dict[str, Method] = {
+            **{name: ways[call.via] for name, call in CALLS.items() if call.via},
             **accounts.methods,
             **self._items.methods,
-            **OrderRoutes(routing, ids, rights, self._feed, seams.clock, log).methods,
-            **StaffRoutes(routing, rights, accounts, seams).methods,
-            "add_to_cart": self._add,
-            "set_quantity": self._set,
-            "merge_cart": self._merge,
-            "get_cart": self._cart,
-            "remove_from_cart": self._cart,
+            **orders.methods,
+            **staff.methods,
+            "add_to_cart": self._put,
+            "set_quantity": self._put,
+            "merge_cart": self._put,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
         }
 
-    async def call(self, request: Request, caller: Caller) -> object:
-        """Do one request.
-
-        :raises Refused: with one of the codes of ``docs/protocol.md``.
-        """
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        """Do one request; fail with one of the codes of ``docs/protocol.md``."""
         method = self._methods.get(request.call)
         if method is None:
-            raise Refused("bad_request", f"there is no call {request.call!r}")
-        args = decode_arguments(request.call, request.args, trusted=False)
+            return fail(Refused("bad_request", f"there is no call {request.call!r}"))
         deadline = self._clock.seconds() + self._request_timeout
-        return await method(Asked(request, caller, args, deadline))
+        try:
+            args = CALLS[request.call].decode(bytes(request.args), trusted=False)
+            answer: Any = method(Asked(request, caller, args, deadline))
+        except Exception:
+            return fail()
+        return ensureDeferred(answer)
 
     def stop(self) -> None:
         """End the watches; the clients and the catalogue are their makers' affair."""
@@ -107,48 +120,46 @@ class Router:
         """Return the shard that gave the session out: see :class:`Routing`."""
         return self._routing.shard_of(request)
 
-    # --- Carts and orders --------------------------------------------------------
+    def _pass_on(self, asked: Asked, args: Any = None) -> Deferred[Any]:
+        """Have the group do it that gave the session out."""
+        request, routing = asked.request, self._routing
+        call = CALLS[request.call]
+        if call.asker == "shopper":
+            group = routing.shard_of(request)
+        elif call.asker == "operator":
+            group = routing.operators_group(request)
+        else:
+            group = routing.group_of(request)
+        answer = routing.forward(asked, group, args, write=call.command is not None)
+        return answer.addCallback(self.priced) if call.answer is PricedCart else answer
 
-    async def _cart(self, asked: Asked) -> PricedCart:
-        shard = self.shard_of(asked.request)
-        write = asked.request.call != "get_cart"
-        return self.priced(await self._routing.forward(asked, shard, write=write))
+    # --- Carts and orders --------------------------------------------------------
 
     def priced(self, cart: msgspec.Raw) -> PricedCart:
         """Show a shard's cart as its user is to see it."""
         items = self._catalogue.items
         return priced(cart, items, self._shop.terms, self._version())
 
-    async def _add(self, asked: Asked) -> PricedCart:
-        shard = self.shard_of(asked.request)
-        args: Any = asked.request.args
-        item, quantity = asked.args.item, asked.args.quantity
-        if not self._catalogue.known(item):
-            # It may be new: the shard asks the inventory, unless the key tells.
-            args = {"item": item, "quantity": quantity, "unchecked": True}
-        return self.priced(await self._routing.forward(asked, shard, args, write=True))
+    def _put(self, asked: Asked) -> Deferred[PricedCart]:
+        """Put items into a cart: those of a list, or the one that is named."""
+        for line in getattr(asked.args, "items", (asked.args,)):
+            if line.quantity and not self._catalogue.known(line.item):
+                # It may be new: the shard asks the inventory, unless the key tells.
+                unchecked = {**msgspec.to_builtins(asked.args), "unchecked": True}
+                return self._pass_on(asked, unchecked)
+        return self._pass_on(asked)
 
-    async def _set(self, asked: Asked) -> PricedCart:
-        if asked.args.quantity == 0:
-            return await self._cart(asked)
-        return await self._add(asked)
+    def _checkout(self, asked: Asked) -> Deferred[msgspec.Raw]:
+        shard = self._routing.shard_of(asked.request)
+        answer = self._routing.forward(asked, shard, write=True)
+        return answer.addErrback(self._with_prices)
 
-    async def _merge(self, asked: Asked) -> PricedCart:
-        shard = self.shard_of(asked.request)
-        args = msgspec.to_builtins(asked.args)
-        if not all(self._catalogue.known(each.item) for each in asked.args.items):
-            args["unchecked"] = True
-        return self.priced(await self._routing.forward(asked, shard, args, write=True))
-
-    async def _checkout(self, asked: Asked) -> object:
-        shard = self.shard_of(asked.request)
-        try:
-            return await self._routing.forward(asked, shard, write=True)
-        except Refused as refused:
-            if (cart := refused.details.get("cart")) is not None:
-                bare = msgspec.Raw(msgspec.json.encode(cart))
-                refused.details["cart"] = msgspec.to_builtins(self.priced(bare))
-            raise
+    def _with_prices(self, failure: Failure) -> Failure:
+        refused = failure.value
+        if isinstance(refused, Refused) and (cart := refused.details.get("cart")):
+            bare = msgspec.Raw(msgspec.json.encode(cart))
+            refused.details["cart"] = msgspec.to_builtins(self.priced(bare))
+        return failure
 
     async def _get_shop(self, asked: Asked) -> object:
         return info_of(self._shop, self._mail)

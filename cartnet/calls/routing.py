@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+import msgspec
+
 from cartnet.errors import Refused
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    import msgspec
+    from twisted.internet.defer import Deferred
 
     from cartnet.calls.answering import Asked
     from cartnet.client.port import Client
@@ -63,19 +65,35 @@ class Routing:
             raise Refused("forbidden", "the operator has no cart and no orders")
         return group
 
-    async def forward(
+    def operators_group(self, request: Request) -> Client:
+        """Return the inventory, or refuse a session that it has not given out."""
+        if self.group_of(request) is not self.inventory:
+            raise Refused("forbidden", "this is for the operator")
+        return self.inventory
+
+    def forward(
         self, asked: Asked, group: Client, args: Any = None, *, write: bool = False
-    ) -> msgspec.Raw:
+    ) -> Deferred[msgspec.Raw]:
         """Have a group do the request itself, as often as it takes to be sure."""
         request = asked.request
         # A write without a key gets one, so that it can be sent again (S6).
         key = (request.key or self.new_key()) if write else None
-        return await group.call(
+        return group.call(
             request.call,
             request.args if args is None else args,
             session=request.session,
             key=key,
             stale=request.stale,
+            resend=True,
+            deadline=asked.deadline,
+        )
+
+    def vouch(self, asked: Asked, group: Client, by: str) -> Deferred[msgspec.Raw]:
+        """Have a group do it for ``by``, of the staff, whose session is elsewhere."""
+        return group.call(
+            asked.request.call,
+            {**msgspec.to_builtins(asked.args), "by": by},
+            key=asked.request.key or self.new_key(),
             resend=True,
             deadline=asked.deadline,
         )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
@@ -11,13 +11,15 @@ from twisted.python.failure import Failure
 from cartnet.calls.answering import Asked
 from cartnet.calls.guarded import Guarded
 from cartnet.checkout.waiting import within
+from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.errors import OUTCOME_UNKNOWN, Code, Refused
 from cartnet.observability.ration import Ration
 from cartnet.replica.ports import Watching
 from cartnet.replica.refusals import Refusals
 from cartnet.supervisor.hosting import observe
-from cartnet.wire.definitions import CONSOLE_CALLS, STAFF_WRITES, decode_arguments
+from cartnet.wire.definitions import STAFF_WRITES
 from cartnet.wire.shown import one_line
+from cartnet.wire.verbs import VERBS
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
@@ -47,16 +49,6 @@ _TO_ANYBODY: Final = frozenset({"unauthenticated", "forbidden", "bad_request"})
 """What is said before it is known that the operator asks."""
 
 _ON_REPLICAS: Final = frozenset({"status", "heartbeat"})
-
-_PAST: Final[dict[str, tuple[EventKind, str]]] = {
-    "kill": ("died", "killed"),
-    "start": ("started", "started"),
-    "restart": ("started", "restarted"),
-    "pause": ("paused", "paused"),
-    "resume": ("resumed", "resumed"),
-    "isolate": ("isolated", "isolated"),
-    "heal": ("healed", "healed"),
-}
 
 
 class Observed(Protocol):
@@ -96,11 +88,11 @@ class ConsoleCalls:
         carts: Carts,
         seams: Seams,
         request_timeout: float,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param request_timeout: seconds within which a request is answered.
-        :param log: the process's, which keeps what operators did.
+        :param logger: the process's, which keeps what operators did.
         """
         self._router = router
         self._operators = operators
@@ -109,9 +101,9 @@ class ConsoleCalls:
         self._carts = carts
         self._clock = seams.clock
         self._request_timeout = request_timeout
-        self._log = log
-        self._refused_reads = Refusals(log, seams.clock)
-        self._ration = Ration(log, seams.clock)
+        self._logger = logger
+        self._refused_reads = Refusals(logger, seams.clock)
+        self._ration = Ration(logger, seams.clock)
         self._on_logout: list[Callable[[str], None]] = []
         self._on_answer: list[Answered] = []
         self._methods: dict[str, Callable[[Asked], Awaitable[object]]] = {
@@ -149,9 +141,8 @@ class ConsoleCalls:
     async def _do(self, request: Request, caller: Caller) -> object:
         method = self._methods.get(request.call)
         if method is not None:
-            args = decode_arguments(
-                request.call, request.args, trusted=False, console=True
-            )
+            call = CONSOLE_CALLS[request.call]
+            args = call.decode(bytes(request.args), trusted=False)
             deadline = self._clock.seconds() + self._request_timeout
             return await method(Asked(request, caller, args, deadline))
         if request.call in _ON_REPLICAS:
@@ -186,7 +177,7 @@ class ConsoleCalls:
         code, came_of_it = None, "ok"
         if isinstance(outcome, Failure):
             if not isinstance(outcome.value, Refused):
-                self._log.failure("{call} failed", outcome, call=request.call)
+                self._logger.failure("{call} failed", outcome, call=request.call)
                 outcome = Failure(
                     Refused("internal", "that failed for a reason that the log has")
                 )
@@ -202,7 +193,7 @@ class ConsoleCalls:
         elif not (code is None or code in OUTCOME_UNKNOWN or self._ration.admits()):
             # Nothing was done, and anybody may be refused as often as they like.
             return outcome
-        self._log.info(
+        self._logger.info(
             "console, {who} at {address}: {call} {args}: {outcome}",
             who="somebody" if code in _TO_ANYBODY else "staff",
             address=caller.address,
@@ -227,7 +218,7 @@ class ConsoleCalls:
 
         return Watching(
             lambda sink: Guarded(
-                sink, self._observed.subscribe(sink), confirm, self._clock, self._log
+                sink, self._observed.subscribe(sink), confirm, self._clock, self._logger
             )
         )
 
@@ -238,16 +229,9 @@ class ConsoleCalls:
     async def _control_replica(self, asked: Asked) -> object:
         user = await self._confirm(asked)
         command, name = asked.args.command, asked.args.replica
-        match command:
-            case "kill":
-                await self._cluster.kill(name)
-            case "start":
-                await self._cluster.start(name)
-            case "restart":
-                await self._cluster.restart(name)
-            case fault:
-                await self._cluster.inject(fault, name)
-        kind, done = _PAST[command]
+        await self._cluster.control(command, name)
+        done = VERBS[command].past
+        kind = cast("EventKind", VERBS[command].event or done)
         group = self._cluster.topology.group_of(name).name
         self._observed.noted(kind, group, name, f"{name} was {done}", user)
         return {"done": f"{done} {name}"}

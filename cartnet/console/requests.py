@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 from urllib.parse import parse_qsl, unquote_to_bytes
 
 import msgspec
@@ -20,9 +20,11 @@ from cartnet.wire.shown import shown
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from twisted.internet.defer import Deferred
     from twisted.web.server import Request as HttpRequest
 
     from cartnet.console.routes import Route
+    from cartnet.replica.ports import Caller
 
 _JSON: Final = re.compile(r'application/json\s*(;\s*charset="?utf-8"?\s*)?', re.I)
 _BEARER: Final = re.compile(r"bearer +(\S+)", re.I)
@@ -30,6 +32,13 @@ _PROXIES: Final = re.compile(rb"forwarded|via|x-real-ip|x-forwarded-.*", re.IGNO
 """Headers that proxies add."""
 
 _INTEGER: Final = re.compile(r"-?[0-9]{1,16}")
+
+
+class Calls(Protocol):
+    """Who answers calls (:class:`cartnet.console.calls.ConsoleCalls`)."""
+
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        """Fire with a call's ``ok``; fail with :class:`~cartnet.errors.Refused`."""
 
 
 class Visitor:
@@ -97,7 +106,7 @@ def read_call(
         args[name] = value
     return Request(
         id=0,
-        call=route.call,
+        call=route.call.name,
         args=msgspec.Raw(msgspec.json.encode(args)),
         session=session_of(request),
         key=_read_key(request) if route.takes_key else None,
@@ -134,7 +143,7 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
 
 
 def _read_query(route: Route, request: HttpRequest) -> dict[str, Any]:
-    known = (*route.query, *(("stale",) if route.may_be_stale else ()))
+    known = (*route.query, *(("stale",) if route.call.reads else ()))
     read: dict[str, Any] = {}
     for name, value in read_query(request, known).items():
         read[name] = value
