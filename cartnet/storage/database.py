@@ -24,7 +24,6 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 from cartnet.limits import REST_SECONDS
-from cartnet.storage import seals
 from cartnet.storage.syncs import SyncWatch
 
 if TYPE_CHECKING:
@@ -174,7 +173,6 @@ class ThreadWorker:
         self._connection: Any = None
         self._connection_lock = threading.Lock()
         self._closed: Deferred[None] | None = None
-        self.sealed = False
         self._pool = _Pool(
             module,
             f"{path.as_uri()}?mode={'ro' if read_only else 'rwc'}",
@@ -186,11 +184,6 @@ class ThreadWorker:
             cp_openfun=self._opened,
             cp_reactor=reactor,
         )
-        if not read_only:
-            deferToThreadPool(reactor, self._pool.threadpool, self._unseal)
-
-    def _unseal(self) -> None:
-        self.sealed = seals.unseal(self._path)
 
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         assert self._closed is None, "a closed worker has no jobs"
@@ -216,12 +209,12 @@ class ThreadWorker:
             if self._connection is not None:
                 self._connection.interrupt()
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
+    def close(self) -> Deferred[None]:
         assert self._closed is None, "a worker is closed once"
         # The connection is closed in its own thread, behind the last job, because the
         # last one of a file copies the whole WAL: the reactor must not wait for that.
         self._closed = deferToThreadPool(
-            self._reactor, self._pool.threadpool, self._disconnect, seal
+            self._reactor, self._pool.threadpool, self._disconnect
         )
         return self._closed.addBoth(self._ended)
 
@@ -232,14 +225,12 @@ class ThreadWorker:
             del self._writers[self._path]
         return result
 
-    def _disconnect(self, seal: Callable[[], bool] | None) -> None:
+    def _disconnect(self) -> None:
         with self._connection_lock:
             connection, self._connection = self._connection, None
         if connection is not None:
             self._pool.disconnect(connection)
         self._syncs.close()
-        if seal is not None and seal():
-            seals.seal(self._path)
 
     def _opened(self, connection: Any) -> None:
         """Set a new connection up, in its thread."""
@@ -280,8 +271,6 @@ _PRAGMAS: Final = (
 class SharedWorker:
     """The writer's connection lent to readers, where two would not be safe."""
 
-    sealed = False
-
     def __init__(self, writer: ThreadWorker) -> None:
         self._writer = writer
 
@@ -298,7 +287,7 @@ class SharedWorker:
     def interrupt(self) -> None:
         self._writer.interrupt()
 
-    def close(self, *, seal: Callable[[], bool] | None = None) -> Deferred[None]:
+    def close(self) -> Deferred[None]:
         """Fire at once: the connection and its thread are the writer's."""
         return succeed(None)
 

@@ -12,14 +12,15 @@ failing disk: :func:`recount` does.
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from cartnet.limits import DIGEST_ENTRIES, DIGESTS_KEPT_MAX, RECOUNT_ROWS_AT_ONCE
+from cartnet.limits import DIGEST_ENTRIES, DIGESTS_KEPT_MAX
 from cartnet.shop.layout import HASH_BYTES, hashed
 from cartnet.shop.state import TABLES
 from cartnet.storage import journal
+from cartnet.storage.scanning import chunks
 from cartnet.storage.schema import machine_tables
 
 if TYPE_CHECKING:
@@ -30,8 +31,7 @@ if TYPE_CHECKING:
 DIGITS_SHOWN_MIN: Final = 16
 """Of digests that people are shown; of hexadecimal ones, 64 bits."""
 
-# Each row gives the interpreter up. Where threads fight for it, three counts at once
-# take three times as long as one after the other.
+# Threads that fight for the interpreter take longer than one after the other.
 _ONE_COUNTS: Final = threading.Lock()
 
 _MODULUS: Final = 1 << (8 * HASH_BYTES)
@@ -119,16 +119,16 @@ def due(index: int, command: bytes) -> bool:
 def open_tables(
     cursor: Cursor,
     *,
-    sealed: bool = False,
+    bytes_max: int | None = None,
     check: Callable[[], None] = lambda: None,
-) -> None:
+) -> bool:
     """Make what keeps the digest, and hold what is kept against the tables.
 
     Call it once the machine's tables are there.
 
-    :param sealed: the file is as it was when it was closed, with its digest right.
+    :param bytes_max: the rows of a file that holds more are not read now.
     :param check: called in between where this takes long; what it raises ends it.
-
+    :return: whether the rows were read.
     :raises StateDamaged: they differ.
     :raises cartnet.storage.journal.Damaged: a recorded digest is not what was written.
     """
@@ -142,16 +142,17 @@ def open_tables(
         " digest TEXT NOT NULL, checksum INTEGER NOT NULL)"
     )
     recorded(cursor)
-    if sealed and not fresh:
-        return
+    if not fresh and bytes_max is not None and _bytes_used(cursor) > bytes_max:
+        return False
     with _ONE_COUNTS:
         check()
         if fresh:
             keep(cursor, recount(cursor, check))
-            return
+            return True
         difference = compare(cursor, check).difference
     if difference is not None:
         raise StateDamaged(difference)
+    return True
 
 
 # --- Read ----------------------------------------------------------------------------
@@ -222,7 +223,7 @@ def recount(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
     total = 0
     for table in machine_tables(cursor):
         row_hash = hasher(table)
-        for chunk in _chunks(cursor, table):
+        for chunk in chunks(cursor, table):
             check()
             total += sum(map(row_hash, chunk))
     return in_hex(total)
@@ -276,12 +277,12 @@ def _unsound(cursor: Cursor) -> str | None:
     return None if found == "ok" else found
 
 
-def _chunks(cursor: Cursor, table: str) -> Iterator[list[tuple[object, ...]]]:
-    columns = ", ".join(_quoted(each) for each in _columns(cursor, table))
-    # NOT INDEXED: the rows themselves, never a copy of theirs in an index.
-    cursor.execute(f"SELECT {columns} FROM {_quoted(table)} NOT INDEXED")  # noqa: S608 (names from the schema, quoted)
-    while chunk := cursor.fetchmany(RECOUNT_ROWS_AT_ONCE):
-        yield chunk
+def _bytes_used(cursor: Cursor) -> int:
+    cursor.execute(
+        "SELECT (page_count - freelist_count) * page_size"
+        " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+    )
+    return int(cursor.fetchone()[0])
 
 
 def _stored(cursor: Cursor) -> str | None:
@@ -306,15 +307,6 @@ def _has_table(cursor: Cursor, name: str) -> bool:
     return cursor.fetchone() is not None
 
 
-def _columns(cursor: Cursor, table: str) -> list[str]:
-    cursor.execute(f"PRAGMA table_info({_quoted(table)})")
-    return [row[1] for row in cursor.fetchall()]
-
-
 def in_hex(total: int) -> str:
     """Return the digest of rows whose hashes add up to ``total``."""
     return f"{total % _MODULUS:0{2 * HASH_BYTES}x}"
-
-
-def _quoted(name: str) -> str:
-    return '"' + name.replace('"', '""') + '"'
