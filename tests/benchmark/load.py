@@ -3,20 +3,28 @@
 from __future__ import annotations
 
 import itertools
+import math
+import random
 import select
 import socket
-import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import closing, suppress
+from dataclasses import dataclass, field
+from time import perf_counter
 from typing import Final
 
 Requests = Iterator[bytes]
-"""What one client asks, a line at a time, each after the answer to the one before."""
+"""What one client asks, each after the answer to the one before."""
 
+Reader = Callable[[bytes], bytes | None]
+"""Returns what has come behind a whole answer, or None while there is none."""
 
-PREPARED: Final = 10_000
-"""Requests of each client that are made before the time runs: that is not the
-servers' cost, and the clients share their processors."""
+PREPARED_A_SECOND: Final = 30_000
+"""Requests that are made before the time runs: that is not the servers' cost, and the
+clients share their processors."""
+
+SILENCE_SECONDS_MAX: Final = 30.0
 
 
 class Refused(Exception):
@@ -24,59 +32,187 @@ class Refused(Exception):
 
 
 @dataclass(frozen=True)
+class Timing:
+    """For how many seconds a load runs before it counts, and for how many it counts."""
+
+    warm_up: float
+    seconds: float
+
+
+@dataclass(frozen=True)
 class Load:
-    """What became of some load.
+    """What was done within some time.
 
-    :ivar seconds: of each request, ascending.
+    :ivar took: the seconds of each piece of work, such as a whole order.
+    :ivar last_took: those of each one's last request, where they are known.
+    :ivar costs: further figures, by their names.
     """
 
-    rate: float
-    seconds: list[float]
+    seconds: float
+    took: list[float]
+    last_took: list[float] = field(default_factory=list)
+    costs: dict[str, float] = field(default_factory=dict)
 
-    def quantile(self, share: float) -> float:
-        """How many milliseconds the quickest ``share`` took at most."""
-        return 1e3 * self.seconds[int(share * (len(self.seconds) - 1))]
+    @property
+    def rate(self) -> float:
+        return len(self.took) / self.seconds
 
 
-def run(
-    port: int, clients: int, seconds: float, requests: Callable[[int], Requests]
-) -> Load:
-    """Have so many clients ask for so long.
+def quantile(seconds: Iterable[float], share: float) -> float:
+    """How many milliseconds the quickest ``share`` took at most."""
+    ascending = sorted(seconds)
+    assert ascending, "nothing was done in that time: measure for longer"
+    return 1e3 * ascending[math.ceil(share * len(ascending)) - 1]
 
-    :param requests: makes what a client asks, by its number.
+
+def read_line(received: bytes) -> bytes | None:
+    """Read an answer of cartnet's."""
+    if not received.endswith(b"\n"):
+        return None
+    if b'"error"' in received:
+        raise Refused(received.decode())
+    return b""
+
+
+class Connection:
+    """One client.
+
+    :ivar began: when its piece of work was due.
+    :ivar sent: when its last request was.
     """
-    poll = select.epoll()
-    connections = {}
-    for number in range(clients):
-        connection = socket.create_connection(("127.0.0.1", port))
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        poll.register(connection, select.EPOLLIN)
-        asks = requests(number)
-        count = PREPARED // clients if seconds else 1
-        prepared = list(itertools.islice(asks, count))
-        connections[connection.fileno()] = connection, itertools.chain(prepared, asks)
-    sent: dict[int, float] = {}
-    parts: dict[int, bytes] = dict.fromkeys(connections, b"")
-    took: list[float] = []
-    began = now = time.perf_counter()
-    for at, (connection, asks) in connections.items():
-        sent[at] = time.perf_counter()
-        connection.sendall(next(asks))
-    while sent:
-        for at, _ in poll.poll():
-            connection, asks = connections[at]
-            answer = parts[at] + connection.recv(1 << 20)
-            if not answer.endswith(b"\n"):
-                parts[at] = answer
-                continue
-            parts[at] = b""
-            if b'"error"' in answer:
-                raise Refused(answer.decode())
-            now = time.perf_counter()
-            took.append(now - sent.pop(at))
-            if now - began < seconds:
-                sent[at] = now
-                connection.sendall(next(asks))
-    for connection, _ in connections.values():
-        connection.close()
-    return Load(len(took) / (now - began), sorted(took))
+
+    def __init__(self, port: int, requests: Requests, read: Reader = read_line) -> None:
+        self.socket = socket.create_connection(("127.0.0.1", port))
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.began = self.sent = 0.0
+        self.answers = 0
+        self._requests, self._read = requests, read
+        self._received = b""
+
+    def ask(self, due: float) -> None:
+        self.sent = due
+        self.socket.sendall(next(self._requests))
+
+    def receive(self) -> bool:
+        """Take what has come; say whether that makes the answer whole."""
+        more = self.socket.recv(1 << 16)
+        if not more:
+            raise ConnectionResetError("the server has closed the connection")
+        self._received += more
+        rest = self._read(self._received)
+        if rest is None:
+            return False
+        self._received = rest
+        self.answers += 1
+        return True
+
+    def call(self, patience: float = SILENCE_SECONDS_MAX) -> float:
+        """Ask, and wait for the answer; return the seconds that it took."""
+        self.socket.settimeout(patience)
+        self.ask(perf_counter())
+        while not self.receive():
+            pass
+        return perf_counter() - self.sent
+
+    def close(self) -> None:
+        self.socket.close()
+
+
+def answers(
+    port: int,
+    requests: Requests,
+    read: Reader = read_line,
+    patience: float = SILENCE_SECONDS_MAX,
+) -> bool:
+    """Say whether one request, on a connection of its own, is acknowledged."""
+    with suppress(OSError, Refused), closing(Connection(port, requests, read)) as one:
+        one.call(patience)
+        return True
+    return False
+
+
+class Clients:
+    """Connections whose load goes on from one :meth:`run` to the next.
+
+    :param steps: how many requests make one piece of work.
+    :param rate: of pieces that fall due a second, at random as with ``pgbench --rate``.
+        One's time counts from then on, also while it waits for a free connection.
+        Without a rate each client begins the next as soon as it can.
+    """
+
+    def __init__(
+        self,
+        port: int,
+        requests: Sequence[Requests],
+        timing: Timing,
+        *,
+        read: Reader = read_line,
+        steps: int = 1,
+        rate: float = 0,
+    ) -> None:
+        count = PREPARED_A_SECOND * (timing.warm_up + timing.seconds) / len(requests)
+        prepared = [
+            itertools.chain(list(itertools.islice(each, int(count))), each)
+            for each in requests
+        ]
+        self._free = deque(Connection(port, each, read) for each in prepared)
+        self._all = {each.socket.fileno(): each for each in self._free}
+        self._poll = select.epoll()
+        for descriptor in self._all:
+            self._poll.register(descriptor, select.EPOLLIN)
+        self._steps, self._rate = steps, rate
+        self._due = perf_counter()
+
+    @property
+    def answers(self) -> int:
+        """How many requests have been acknowledged."""
+        return sum(each.answers for each in self._all.values())
+
+    def run(self, seconds: float) -> Load:
+        """Go on for so long; return what has ended meanwhile."""
+        began = perf_counter()
+        return self.run_until(lambda: perf_counter() - began >= seconds)
+
+    def run_until(self, over: Callable[[], bool]) -> Load:
+        took, last_took = [], []
+        began = perf_counter()
+        while not over():
+            self._begin_what_is_due()
+            for descriptor, _ in self._wait():
+                connection = self._all[descriptor]
+                if not connection.receive():
+                    continue
+                now = perf_counter()
+                if connection.answers % self._steps:
+                    connection.ask(now)
+                    continue
+                took.append(now - connection.began)
+                last_took.append(now - connection.sent)
+                if self._rate:
+                    self._free.append(connection)
+                else:
+                    connection.began = now
+                    connection.ask(now)
+        return Load(perf_counter() - began, took, last_took)
+
+    def _begin_what_is_due(self) -> None:
+        while self._free and self._due <= perf_counter():
+            connection = self._free.popleft()
+            connection.began = self._due
+            connection.ask(self._due)
+            if self._rate:
+                self._due += random.expovariate(self._rate)
+
+    def _wait(self) -> list[tuple[int, int]]:
+        if self._free:
+            # By itself epoll would wait for whole milliseconds.
+            select.select([self._poll], [], [], max(0, self._due - perf_counter()))
+            return self._poll.poll(0)
+        ready = self._poll.poll(SILENCE_SECONDS_MAX)
+        assert ready, f"no answer for {SILENCE_SECONDS_MAX:g} s"
+        return ready
+
+    def close(self) -> None:
+        self._poll.close()
+        for connection in self._all.values():
+            connection.close()

@@ -1,0 +1,192 @@
+"""The rows that are no loads: starts, failover, snapshot, idling, WebSockets."""
+
+from __future__ import annotations
+
+import itertools
+import re
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from threading import Event
+from typing import Any, Final
+
+from tests.benchmark import processes
+from tests.benchmark.etcd import Etcd
+from tests.benchmark.figures import Figure
+from tests.benchmark.load import Connection, Timing, quantile
+from tests.benchmark.shop import HERE, Shop, pids, port, wait_until_settled
+from tests.benchmark.work import Work
+from tests.system.clusters import FOUR_GROUPS, Cluster
+from tests.system.customers import Customer
+from tests.system.lines import Line, Lost, Refused
+from tests.system.waiting import eventually
+
+ADDS: Final = Work("add", 64)
+PING_SECONDS: Final = 0.005
+
+LONGER: Final = 4
+"""What is rare or small is watched for so many times as long as a load."""
+
+
+def failover(system: Shop | Etcd, kills: int) -> Iterator[Figure]:
+    took = list(system.fail_over(kills))
+    yield Figure("p50 ms", quantile(took, 0.5), "<= 50")
+    yield Figure("p99 ms", quantile(took, 0.99), "<= 300")
+
+
+def stall(shop: Shop, timing: Timing) -> Iterator[Figure]:
+    """Ping the leader beside the adds: the answer needs nothing but its event loop."""
+    seconds = LONGER * timing.seconds
+
+    def ping(leader: int) -> list[float]:
+        took, end = [], time.monotonic() + seconds
+        pings = itertools.repeat(b'{"id":1,"call":"ping","args":{}}\n')
+        with closing(Connection(leader, pings)) as connection:
+            while time.monotonic() < end:
+                took.append(connection.call())
+                time.sleep(PING_SECONDS)
+        return took
+
+    with shop.fresh() as cluster, ThreadPoolExecutor() as beside:
+        leader = port(cluster, cluster.wait_for_leader("s1"))
+        with shop.clients(leader, ADDS, Timing(timing.warm_up, seconds)) as clients:
+            pinged = beside.submit(ping, leader)
+            clients.run_until(pinged.done)
+    yield Figure("p99 ms", quantile(pinged.result(), 0.99))
+    yield Figure("longest, ms", quantile(pinged.result(), 1))
+
+
+def status(cluster: Cluster, name: str) -> dict[str, Any]:
+    with suppress(Lost, Refused), Line(cluster.addresses[name]) as line:
+        return line.call("status")
+    return {}
+
+
+def wait_until_follows(cluster: Cluster, name: str, group: str) -> None:
+    """Wait until a replica votes, and has what any other had a moment before."""
+
+    def follows() -> bool:
+        ahead = max(
+            status(cluster, each).get("applied", 0) for each in cluster.members(group)
+        )
+        time.sleep(0.1)
+        own = status(cluster, name)
+        return own.get("role") in ("follower", "leader") and own["applied"] >= ahead
+
+    eventually(follows, f"{name} has caught up", pause=0)
+
+
+def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
+    """Take a follower's file away beside the adds."""
+
+    def bring_back(cluster: Cluster, name: str) -> None:
+        cluster.kill(name)
+        for file in (cluster.folder / "db").glob(f"{name}.db*"):
+            file.unlink()
+        cluster.start_replica(name)
+        wait_until_follows(cluster, name, "s1")
+
+    with shop.fresh() as cluster, ThreadPoolExecutor() as beside:
+        leader = cluster.wait_for_leader("s1")
+        follower = max(set(cluster.members("s1")) - {leader})
+        longer = Timing(timing.warm_up, LONGER * timing.seconds)
+        with shop.clients(port(cluster, leader), ADDS, longer) as clients:
+            before = clients.run(timing.seconds)
+            back = beside.submit(bring_back, cluster, follower)
+            meanwhile = clients.run_until(back.done)
+        back.result()
+    yield Figure("s", meanwhile.seconds, "<= 5; a million rows: <= 30")
+    yield Figure(
+        "adds meanwhile, of those before", meanwhile.rate / before.rate, ">= 0.7"
+    )
+
+
+def rolling(shop: Shop, _: Timing) -> Iterator[Figure]:
+    """Restart each process of a new cluster, while a user of each shard orders."""
+    over = Event()
+    calls = ("add_to_cart", {"item": "A", "quantity": 1}), ("checkout", {})
+
+    def order(customer: Customer) -> float:
+        longest = 0.0
+        with customer:
+            while not over.is_set():
+                for call, args in calls:
+                    began = time.perf_counter()
+                    customer.call(call, args)
+                    longest = max(longest, time.perf_counter() - began)
+        return longest
+
+    with shop.empty(FOUR_GROUPS) as cluster, ThreadPoolExecutor() as beside:
+        cluster.start_each()
+        with cluster.operator() as operator:
+            operator.call("update_inventory", {"item": "A", "quantity_change": 10**6})
+        by_shard: dict[str, Customer] = {}
+        numbers = itertools.count()
+        while len(by_shard) < 2:
+            with Customer(f"user{next(numbers)}", cluster.balancers) as customer:
+                customer.enter()
+            by_shard[customer.session.partition(".")[0]] = customer
+        longest = beside.map(order, by_shard.values())
+        try:
+            for group in cluster.groups:
+                for name in cluster.members(group):
+                    cluster.stop(name)
+                    cluster.start_replica(name)
+                    wait_until_follows(cluster, name, group)
+        finally:
+            over.set()
+    yield Figure("longest call, s", max(longest), "<= 0.2")
+
+
+def start(shop: Shop, _: Timing) -> Iterator[Figure]:
+    with (
+        shop.empty(FOUR_GROUPS) as cluster,
+        Customer("first", cluster.balancers) as first,
+    ):
+        began = time.perf_counter()
+        cluster.start("all", "--role", "all")
+        first.enter()
+        first.call("add_to_cart", {"item": "A", "quantity": 1})
+        took = time.perf_counter() - began
+    yield Figure("no files, one process, with account and login, s", took, "<= 1")
+    for together, how in ((True, "one process"), (False, "nine processes")):
+        with shop.copied() as cluster:
+            for end in ("an orderly stop", "SIGKILL"):
+                took = shop.start(together=together)
+                yield Figure(f"after {end}, {how}, s", took, "a million rows: <= 5")
+                cluster.kill(*cluster.processes)
+
+
+def idle(shop: Shop, timing: Timing) -> Iterator[Figure]:
+    with shop.empty(FOUR_GROUPS, console=True) as cluster:
+        cluster.start_all()
+        cluster.wait_until_says("all", "console  http")
+        wait_until_settled(cluster)
+        time.sleep(timing.warm_up)
+        cores = processes.cores(pids(cluster), LONGER * timing.seconds)
+        yield Figure("% of a core", 100 * cores, "<= 3")
+        yield Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 80")
+
+
+def websockets(shop: Shop, timing: Timing) -> Iterator[Figure]:
+    """A console takes 1,000 WebSockets, of which the operator needs one."""
+    watchers, seconds = 999, LONGER * timing.seconds
+    script = str(HERE / "examples" / "watchers.py")
+    said = shop.python(script, f"--watchers={watchers}", f"--seconds={seconds}")
+    [(p50, p99)] = re.findall(r"sent to frame +p50 +(\S+) ms +p99 +(\S+)", said)
+    before, *later = map(int, re.findall(r"(\d+) MiB", said))
+    yield Figure("change sent to frame, p50 ms", float(p50))
+    yield Figure("p99 ms", float(p99), "<= 250")
+    yield Figure("KiB a client", 1024 * (max(later) - before) / watchers, "<= 50")
+
+
+ROWS: Final = {
+    "stall": ("pings of the leader beside adds", stall),
+    "rolling": ("a rolling restart of twelve processes", rolling),
+    "start": ("start to the first add", start),
+    "snapshot": ("a replica without its file is back, beside adds", snapshot),
+    "idle": ("idle, 12 replicas and a console in one process", idle),
+    "websockets": ("1,000 WebSockets, 20 changes a second", websockets),
+}
+"""What each turn has, by the name for ``--only``: its title, and what measures it."""

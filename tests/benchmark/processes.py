@@ -1,0 +1,38 @@
+"""What processes cost, as Linux tells it."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Collection
+from pathlib import Path
+from typing import Final
+
+from tests.system.waiting import eventually
+
+CALM_CORES: Final = 0.4
+
+
+def processor_seconds(pid: int) -> float:
+    """The processor time of all its threads so far."""
+    stat = Path(f"/proc/{pid}/stat").read_text()
+    user, system = stat.rpartition(")")[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+
+def mebibytes(pid: int) -> float:
+    """The memory that it has now."""
+    pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
+    return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+
+def cores(pids: Collection[int], seconds: float) -> float:
+    """Wait so long; return how many cores they kept busy together."""
+    before = sum(map(processor_seconds, pids))
+    time.sleep(seconds)
+    return (sum(map(processor_seconds, pids)) - before) / seconds
+
+
+def wait_until_calm(pids: Collection[int]) -> None:
+    """Wait for the end of what they do after a start, such as reading all rows."""
+    eventually(lambda: cores(pids, 0.25) < CALM_CORES, "the processes are calm")

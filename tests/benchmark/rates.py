@@ -1,0 +1,108 @@
+"""The rows that are loads, system after system."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from typing import Final
+
+from tests.benchmark.figures import Figure, Table
+from tests.benchmark.load import Load, Timing, quantile
+from tests.benchmark.shop import Shop
+from tests.benchmark.work import System, Work
+
+
+@dataclass(frozen=True)
+class Row:
+    """A load and its goals.
+
+    :ivar name: for ``--only``, which also takes what stands before the dash.
+    :ivar share: of the rate that each system has reached, for an open loop.
+    :ivar costs: whether processor time and memory are shown.
+    """
+
+    name: str
+    title: str
+    work: Work
+    goal: str = ""
+    p99_goal: str = ""
+    checkout_goal: str = ""
+    share: float = 0
+    costs: bool = False
+
+    @property
+    def names(self) -> tuple[str, str]:
+        return self.name.partition("-")[0], self.name
+
+
+ROWS: Final = (
+    Row(
+        "add-leader",
+        "adds, 64 connections, at the leader",
+        Work("add", 64),
+        ">= 2 x etcd, >= 1.2 x PostgreSQL",
+        p99_goal="no worse",
+    ),
+    Row(
+        "add-balancer",
+        "adds, 64 connections, at a balancer",
+        Work("add", 64, balancer=True),
+        ">= 1 x PostgreSQL",
+        costs=True,
+    ),
+    Row("add-alone", "adds, 1 connection", Work("add", 1), ">= 1 x etcd"),
+    Row("open", "adds, open loop at 70 % of its own rate", Work("add", 64), share=0.7),
+    Row(
+        "order-many",
+        "whole orders, 32 connections",
+        Work("order", 32, balancer=True),
+        ">= 1 x PostgreSQL",
+        costs=True,
+    ),
+    Row(
+        "order-alone",
+        "whole orders, 1 connection",
+        Work("order", 1, balancer=True),
+        checkout_goal="<= 4",
+    ),
+    Row("read", "carts read, 64 connections", Work("read", 64), ">= 0.7 x PostgreSQL"),
+    Row("sale", "sales of one item, 200 connections", Work("sale", 200, balancer=True)),
+)
+
+
+def chosen(names: Collection[str]) -> list[Row]:
+    return [row for row in ROWS if any(name in names for name in row.names)]
+
+
+def turn(
+    rows: Sequence[Row], systems: Sequence[System], timing: Timing, table: Table
+) -> None:
+    """Measure each row once, with the systems right after each other."""
+
+    @cache
+    def measured(system: System, work: Work) -> Load:
+        return system.measure(work, timing)
+
+    for row in rows:
+        for system in systems:
+            work = row.work
+            if work.what not in system.does:
+                continue
+            if not isinstance(system, Shop):
+                work = replace(work, balancer=False)  # One load serves both rows.
+            if row.share:
+                work = replace(work, rate=row.share * measured(system, work).rate)
+            table.add(row.title, system.name, figures(row, measured(system, work)))
+
+
+def figures(row: Row, load: Load) -> Iterator[Figure]:
+    yield Figure("a second", load.rate, row.goal)
+    yield Figure("p50 ms", quantile(load.took, 0.5))
+    yield Figure("p99 ms", quantile(load.took, 0.99), row.p99_goal)
+    if row.checkout_goal and load.last_took:
+        yield Figure(
+            "its checkout, p50 ms", quantile(load.last_took, 0.5), row.checkout_goal
+        )
+    if row.costs:
+        yield from (Figure(*each) for each in load.costs.items())

@@ -1,0 +1,282 @@
+"""cartnet, a process a replica: of this checkout, of another, and on PostgreSQL."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import random
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import closing, contextmanager
+from dataclasses import asdict, replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any, Final
+
+from tests.benchmark import filling, load, processes
+from tests.benchmark.load import Load, Requests, Timing
+from tests.benchmark.postgresql import Nodes
+from tests.benchmark.work import Sizes, Work, copy
+from tests.system.clusters import TROUBLE, Cluster
+from tests.system.customers import Customer
+from tests.system.waiting import eventually
+
+HERE: Final = Path(__file__).parents[2]
+GROUPS: Final = {"lb": 3, "s1": 3, "it": 3}
+STEPS: Final = {"add": 1, "read": 1, "order": 4, "sale": 2}
+
+FILL: Final = """
+import pathlib, types
+from tests.benchmark import filling
+cluster = types.SimpleNamespace(folder=pathlib.Path({folder!r}), members={members}.get)
+filling.fill(cluster, "it", filling.items({items}))
+filling.fill(cluster, "s1", filling.users({users}, {items}, {lines}))
+if {rows}:
+    filling.rows(cluster, "s1", {rows})
+"""
+"""Runs in the checkout that is measured: only its own code knows its files."""
+
+VERSIONS: Final = """
+import importlib, twisted
+from cartnet.storage.database import library
+sqlite = importlib.import_module(library()[0])
+print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
+"""
+
+
+def requests(work: Work, sizes: Sizes, client: int = 0) -> Requests:
+    """What one client asks; each write has a key of its own."""
+    stem, numbers = os.urandom(6).hex(), itertools.count()
+
+    def ask(call: str, user: int, args: str = "") -> bytes:
+        key = "" if call == "get_cart" else f',"key":"{stem}-{next(numbers)}"'
+        head = f'"id":1,"call":"{call}","args":{{{args}}}'
+        return f'{{{head},"session":"{filling.token(user)}"{key}}}\n'.encode()
+
+    def add(user: int, items: int = sizes.items) -> bytes:
+        return ask(
+            "add_to_cart", user, f'"item":"i{random.randrange(items)}","quantity":1'
+        )
+
+    while True:
+        match work.what:
+            case "add":
+                yield add(random.randrange(sizes.users))
+            case "read":
+                yield ask("get_cart", random.randrange(sizes.users))
+            case "order":
+                own = random.randrange(client, sizes.users, work.clients)
+                yield from (add(own), add(own), add(own), ask("checkout", own))
+            case "sale":
+                yield from (add(client, items=1), ask("checkout", client))
+
+
+def port(cluster: Cluster, replica: str) -> int:
+    return int(cluster.addresses[replica].rpartition(":")[2])
+
+
+def pids(cluster: Cluster) -> list[int]:
+    return [process.pid for process in cluster.processes.values()]
+
+
+def wait_until_settled(cluster: Cluster) -> None:
+    """Wait until each group's first member leads: any other would soon hand over."""
+    cluster.wait_until_serving()
+    for group in cluster.groups:
+        cluster.wait_until_leads(cluster.members(group)[0])
+        cluster.wait_until_caught_up(group)
+
+
+@contextmanager
+def ending(cluster: Cluster) -> Iterator[Cluster]:
+    """End its processes in the end. Figures of those that met a bug say nothing."""
+    try:
+        yield cluster
+        cluster.check_running()
+    finally:
+        cluster.end()
+    troubles = TROUBLE.findall(cluster.logs())
+    assert not troubles, troubles
+
+
+class Shop:
+    """A checkout's balancers, shard and inventory (a
+    :class:`~tests.benchmark.work.System`)."""
+
+    does = tuple(STEPS)
+
+    def __init__(self, folder: Path, sizes: Sizes, name: str, source: Path) -> None:
+        self.name, self.sizes, self._source = name, sizes, source
+        self._environment = {"PYTHONPATH": str(source)}
+        self._cluster = Cluster(folder, GROUPS)
+        self._cluster.environment = self._environment
+        with ending(self._cluster):
+            self._fill()
+        (folder / "db").rename(folder / "filled")
+
+    def _fill(self) -> None:
+        cluster = self._cluster
+        cluster.start_each()
+        # So every group has what its first leader gives it.
+        with cluster.operator(), Customer("first", cluster.balancers) as first:
+            first.enter()
+            first.call("add_to_cart", {"item": "A", "quantity": 1})
+            first.call("checkout")
+        wait_until_settled(cluster)
+        cluster.kill(*cluster.processes)
+        members = {group: cluster.members(group) for group in GROUPS}
+        sizes = asdict(self.sizes)
+        self.python(
+            "-c", FILL.format(folder=str(cluster.folder), members=members, **sizes)
+        )
+        self.start()
+        cluster.stop()
+
+    def python(self, *arguments: str) -> str:
+        """Run Python in the checkout; return what it prints."""
+        return subprocess.check_output(
+            [sys.executable, *arguments],
+            cwd=self._source,
+            env={**os.environ, **self._environment},
+            text=True,
+        ).strip()
+
+    def describe(self) -> str:
+        commit = self._source.name
+        if (self._source / ".git").exists():
+            git = ["git", "describe", "--always", "--dirty"]
+            commit = subprocess.check_output(git, cwd=self._source, text=True).strip()
+        return (
+            f"{commit}, {self.python('-c', VERSIONS)};"
+            " synced by two of three replicas, nine processes; lines, TCP"
+        )
+
+    @contextmanager
+    def empty(self, groups: Mapping[str, int], **options: Any) -> Iterator[Cluster]:
+        """Another cluster, without files and not yet started."""
+        with (
+            TemporaryDirectory() as folder,
+            ending(Cluster(Path(folder), groups, **options)) as cluster,
+        ):
+            cluster.environment = self._environment
+            yield cluster
+
+    @contextmanager
+    def copied(self) -> Iterator[Cluster]:
+        """The cluster with a copy of the filled files, not yet started."""
+        copy(self._cluster.folder / "filled", self._cluster.folder / "db")
+        with ending(self._cluster):
+            yield self._cluster
+
+    @contextmanager
+    def fresh(self) -> Iterator[Cluster]:
+        """The same, running."""
+        with self.copied() as cluster:
+            self.start()
+            yield cluster
+
+    def start(self, *, together: bool = False) -> float:
+        """Start, and wait for calm; return the seconds to the first add.
+
+        :param together: all replicas in one process.
+        """
+        cluster = self._cluster
+        began = time.perf_counter()
+        if together:
+            cluster.start("all", "--role", "all")
+        else:
+            for name in cluster.addresses:
+                cluster.start_replica(name)
+        self._wait_for_add(pause=0.02)
+        took = time.perf_counter() - began
+        wait_until_settled(cluster)
+        processes.wait_until_calm(pids(cluster))
+        return took
+
+    def _wait_for_add(self, pause: float) -> None:
+        balancer = port(self._cluster, "lb0")
+        adds = requests(Work("add", 1), self.sizes)
+        eventually(lambda: load.answers(balancer, adds), "an add is done", pause)
+
+    @contextmanager
+    def clients(self, at: int, work: Work, timing: Timing) -> Iterator[load.Clients]:
+        """Clients at a port that have had their warm-up."""
+        asks = [requests(work, self.sizes, client) for client in range(work.clients)]
+        clients = load.Clients(at, asks, timing, steps=STEPS[work.what], rate=work.rate)
+        with closing(clients):
+            clients.run(timing.warm_up)
+            yield clients
+
+    def measure(self, work: Work, timing: Timing) -> Load:
+        with self.fresh() as cluster:
+            leader = cluster.wait_for_leader("s1")
+            pid = {name: process.pid for name, process in cluster.processes.items()}
+            pid["clients"] = os.getpid()
+            at = port(cluster, "lb0" if work.balancer else leader)
+            with self.clients(at, work, timing) as clients:
+                before = {name: processes.processor_seconds(pid[name]) for name in pid}
+                found = clients.run(timing.seconds)
+                spent = {
+                    name: processes.processor_seconds(pid[name]) - before[name]
+                    for name in pid
+                }
+            followers = set(cluster.members("s1")) - {leader}
+            roles = {
+                "the clients": spent.pop("clients"),
+                "the balancer": spent["lb0"],
+                "the shard's leader": spent[leader],
+                "each follower": statistics.mean(spent[name] for name in followers),
+                "all nine processes": sum(spent.values()),
+            }
+            costs = {
+                f"us of processor, {role}": 1e6 * seconds / max(1, len(found.took))
+                for role, seconds in roles.items()
+            }
+            costs["MiB, the shard's leader"] = processes.mebibytes(pid[leader])
+            costs["MiB, all nine processes"] = sum(
+                map(processes.mebibytes, pids(cluster))
+            )
+        return replace(found, costs=costs)
+
+    def fail_over(self, kills: int) -> Iterator[float]:
+        """Yield the seconds from each SIGKILL of a leader to an acknowledged add."""
+        with self.fresh() as cluster:
+            for _ in range(kills):
+                leader = cluster.wait_for_leader("s1")
+                killed = time.perf_counter()
+                cluster.processes[leader].kill()
+                self._wait_for_add(pause=0.002)
+                yield time.perf_counter() - killed
+                cluster.kill(leader)
+                cluster.start_replica(leader)
+                wait_until_settled(cluster)
+
+
+class ShopOnPostgreSQL:
+    """One process that has a shop's data in a database (a
+    :class:`~tests.benchmark.work.System`)."""
+
+    name = "cartnet on PostgreSQL"
+    does = Shop.does
+
+    def __init__(self, folder: Path, shop: Shop) -> None:
+        self._shop, self._nodes = shop, Nodes(folder)
+        with self._nodes.filling() as primary, shop.copied() as cluster:
+            self._engine = primary.database("shop")
+            copied = cluster.tool("copy", "--to", self._engine)
+            assert not copied.returncode, copied.stderr
+            primary.sql("VACUUM ANALYZE", "shop")
+
+    def describe(self) -> str:
+        return "one process; synced by the primary and one of two standbys"
+
+    def measure(self, work: Work, timing: Timing) -> Load:
+        groups = {"lb": 1, "s1": 1}
+        with self._nodes.fresh(), self._shop.empty(groups, engine=self._engine) as one:
+            one.start_replica("lb0")
+            one.wait_until_says("lb0", "serving after")
+            with self._shop.clients(port(one, "lb0"), work, timing) as clients:
+                return clients.run(timing.seconds)
