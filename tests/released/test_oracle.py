@@ -1,0 +1,314 @@
+"""The release's machines, which are SQL for each command, are the oracle of today's.
+
+Both get one random log, as the members of a group do while it is upgraded. Today's is
+driven through its storage alone, which applies, flushes and restarts at random moments.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from random import Random
+from tempfile import TemporaryDirectory
+from typing import Any, Final
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.consensus.messages import Entry, HardState
+from cartnet.shop import carts, state
+from cartnet.shop.machine import machine_for
+from cartnet.simulator import release
+from cartnet.storage import digest
+from cartnet.storage.storage import Write
+from tests import TIMES, released
+from tests.storage.doubles import InlineDisk, sqlite, storage
+
+ENTRIES: Final = 600
+
+MEMORY: Final = "/dev/shm" if Path("/dev/shm").is_dir() else None
+"""Where syncs take no time."""
+
+RULES: Final = {
+    "KEYS_PER_USER_MAX": 6,
+    "KEY_SECONDS_MAX": 12,
+    "KEYS_FORGOTTEN_AT_ONCE_MAX": 2,
+    "SESSIONS_PER_USER_MAX": 3,
+    "SESSION_SECONDS_MAX": 40,
+    "SESSIONS_ENDED_AT_ONCE_MAX": 2,
+    "CART_LINES_MAX": 4,
+}
+"""Limits of both sides, so small that a short log comes to each."""
+
+CACHES: Final = (
+    {"OBJECTS_KEPT_MAX": 1, "OBJECTS_UNWRITTEN_MAX": 1},
+    {"OBJECTS_KEPT_MAX": 1, "OBJECTS_UNWRITTEN_MAX": 10_000},
+    {"OBJECTS_KEPT_MAX": 30, "OBJECTS_UNWRITTEN_MAX": 20},
+    {"OBJECTS_KEPT_MAX": 10_000, "OBJECTS_UNWRITTEN_MAX": 10_000},
+)
+
+Rows = dict[str, list[Any]]
+
+
+def former(module: str) -> Any:
+    return release.load(released.source())._module(module)
+
+
+def rows(cursor: Any, tables: list[str]) -> Rows:
+    return {
+        table: sorted(cursor.execute(f"SELECT * FROM {table}").fetchall(), key=repr)
+        for table in tables
+    }
+
+
+def plain(answer: Any) -> tuple[str, Any]:
+    if isinstance(answer, state.Cart):
+        answer = carts.shown(answer)  # Left to the replica at which somebody waits.
+    return type(answer).__name__, msgspec.json.decode(msgspec.json.encode(answer))
+
+
+def cut(today: Any, former: Any) -> Any:
+    """Today's answer without the fields that have been added since."""
+    if isinstance(today, dict) and isinstance(former, dict):
+        return {key: cut(today[key], former[key]) for key in today if key in former}
+    if isinstance(today, list | tuple) and type(today) is type(former):
+        return type(today)([*map(cut, today, former), *today[len(former) :]])
+    return today
+
+
+class Commands:
+    """Draws commands of the release's, many of which have been there before.
+
+    :ivar begun: the answers to checkouts, some of which are pending.
+    """
+
+    def __init__(self, random: Random) -> None:
+        self._random = random
+        self._of = former("shop.commands")
+        self._sessions = ["none"]
+        self.begun: list[Any] = []
+
+    def payloads(self, kind: str) -> Iterator[bytes]:
+        random, now, drawn = self._random, 1_750_000_000, []
+        for index in range(1, ENTRIES + 1):
+            now += random.choices((0, 1, 5, 13, 41), (200, 20, 3, 2, 0.5))[0]
+            if index == 2:
+                drawn.append(self._of.Found("feed"))
+            elif drawn and random.random() < 0.25:
+                drawn.append(random.choice(drawn[-40:]))
+            else:
+                drawn.append(getattr(self, kind)(index))
+            late = random.choice((0, 0, 0, 3))
+            yield msgspec.json.encode(self._of.Stamped(now - late, drawn[-1]))
+
+    def _key(self, index: int) -> str | None:
+        return self._random.choice((None, f"k{index % 9}", f"n{index}", f"n{index}"))
+
+    def _login(self, user: str, index: int) -> Any:
+        self._sessions.append(f"s{index}")
+        hashed = "hash" if self._random.random() < 0.9 else "other"
+        return self._of.OpenSession(user, hashed, f"s{index}")
+
+    def balancer(self, index: int) -> Any:
+        return self._of.AssignShard(f"u{self._random.randrange(99)}", f"s{index % 3}")
+
+    def shard(self, index: int) -> Any:
+        random, of = self._random, self._of
+        user, item = random.choice("aabü"), random.choice("ABCDEF")
+        keyed = random.choice(self._sessions[-5:]), self._key(index)
+        unknown = random.random() < 0.05
+        match random.choices(range(8), (2, 4, 0.5, 5, 3, 4, 9, 18))[0]:
+            case 0:
+                return of.CreateAccount(user, "hash", self._key(index))
+            case 1:
+                return self._login(user, index)
+            case 2:
+                return of.CloseSession(keyed[0])
+            case 3:
+                return of.SetQuantity(*keyed, item, random.randint(0, 3), unknown)
+            case 4:
+                return of.RemoveFromCart(*keyed, item)
+            case 5:
+                return of.BeginCheckout(*keyed, random.choice((None, 5)))
+            case 6 if self.begun:
+                return self._finish(self.begun.pop(random.randrange(len(self.begun))))
+        return of.AddToCart(*keyed, item, random.choice((1, 2, 3, 600_000)), unknown)
+
+    def _finish(self, begun: Any) -> Any:
+        of = self._of
+        lines = tuple(
+            of.OrderLine(each.item, "N", each.quantity, 5) for each in begun.lines
+        )
+        total = sum(line.quantity * line.price for line in lines)
+        decisions = (
+            of.Taken(lines, total, 1_750_000_000),
+            of.OutOfStock((of.Shortage(lines[0].item, lines[0].quantity, 0),)),
+            of.PriceChanged(total, lines),
+        )
+        return of.FinishCheckout(
+            begun.order, *self._random.choices(decisions, (4, 1, 1))
+        )
+
+    def inventory(self, index: int) -> Any:
+        random, of = self._random, self._of
+        session, item = (
+            random.choice((None, *self._sessions[-4:])),
+            random.choice("ABCDE"),
+        )
+        keyed = session, session and self._key(index)
+        match random.choices(range(9), (1, 3, 0.5, 8, 2, 6, 2, 0.5, 12))[0]:
+            case 0:
+                return of.SetOperatorPassword("hash", replace=random.random() < 0.2)
+            case 1:
+                return self._login("operator", index)
+            case 2:
+                return of.CloseSession(session or "none")
+            case 3:
+                return of.PutItem(
+                    *keyed, item, "N", random.randint(1, 3), random.randint(0, 9)
+                )
+            case 4:
+                return of.RemoveItem(*keyed, item)
+            case 5:
+                return of.ChangeStock(*keyed, item, random.choice((-5, -1, 9, 10**9)))
+            case 6:
+                return of.SetStock(item, random.randint(0, 9))
+            case 7:
+                return of.ResetInventory(*keyed)
+        items = random.sample("ABCDE", random.randint(1, 3))
+        lines = tuple(of.TakeLine(each, random.randint(1, 3)) for each in items)
+        total = random.choice((None, None, 4))
+        return of.Take(random.choice("xy"), index, lines, total, max(0, index - 20))
+
+
+class Oracle:
+    """A random log, and what the release has after each entry, by its index."""
+
+    def __init__(self, kind: str, seed: int) -> None:
+        self.entries: list[Entry] = []
+        self.answers: dict[int, Any] = {}
+        self.rows: dict[int, Rows] = {}
+        self.digests: dict[int, str] = {}
+        cursor = sqlite.connect(":memory:").cursor()
+        machine = former("shop.machine").machine_for(kind)
+        machine.create(cursor)
+        cursor.execute("SELECT name FROM sqlite_master WHERE type = 'table'")
+        self.tables = [name for (name,) in cursor.fetchall()]
+        commands = Commands(Random(seed))
+        for index, payload in enumerate(commands.payloads(kind), 1):
+            answer = machine.apply(cursor, index, payload)
+            if type(answer).__name__ == "CheckoutBegun":
+                commands.begun.append(answer)
+            self.entries.append(Entry(index, 1, msgspec.Raw(payload)))
+            self.answers[index] = plain(answer)
+            self.rows[index] = rows(cursor, self.tables)
+            self.digests[index] = former("storage.digest").recount(cursor)
+        cursor.connection.close()
+
+
+class OracleTests(SynchronousTestCase):
+    """Answers, rows and digests are the release's, whatever is kept in memory."""
+
+    def test_shard(self) -> None:
+        """Accounts, sessions, keys, carts and orders."""
+        self.compare("shard", seeds=6)
+
+    def test_inventory(self) -> None:
+        """The operator's sessions and keys, items and takings."""
+        self.compare("inventory", seeds=3)
+
+    def test_directory(self) -> None:
+        """The homes of users."""
+        self.compare("balancer", seeds=1)
+
+    def limit(self, limits: dict[str, int]) -> None:
+        """Set limits in each module of either release that has imported them."""
+        for name, value in limits.items():
+            users = [
+                module
+                for known, module in list(sys.modules.items())
+                if known.startswith("cartnet")
+                and not known.endswith(".limits")
+                and name in vars(module)
+            ]
+            self.assertTrue(users, f"nothing is limited by {name} any more")
+            for module in users:
+                self.patch(module, name, value)
+
+    def compare(self, kind: Any, seeds: int) -> None:
+        for module in ("shop.machine", "storage.digest"):
+            former(module)
+        self.limit(RULES)
+        for seed in range(seeds * (TIMES or 1)):
+            oracle = Oracle(kind, seed)
+            for number, cache in enumerate(CACHES):
+                # A digest makes the tables catch up, so most runs have few.
+                self.every = 1 if seed == number else 97
+                self.limit({**cache, "DIGEST_ENTRIES": self.every})
+                self.case = f"seed {seed}, {cache}"
+                with TemporaryDirectory(dir=MEMORY) as folder:
+                    self.replay(oracle, kind, Path(folder) / "db", Random(self.case))
+
+    def replay(self, oracle: Oracle, kind: Any, path: Path, random: Random) -> None:
+        done = self.successResultOf
+        self.oracle, self.recorded = oracle, set()
+        self.open(kind, path)
+        done(self.store.write(Write(hard_state=HardState(1, None))))
+        last = 0
+        while entries := tuple(oracle.entries[last : last + random.randint(1, 12)]):
+            last = entries[-1].index
+            self.written(self.store.write(Write(entries=entries)))
+            self.apply_through(last, random)
+            chance = random.random()
+            if chance < 0.1 or last == ENTRIES:
+                self.check_tables()
+            elif chance < 0.14:
+                done(random.choice((self.store.crash, self.store.close))())
+                self.open(kind, path)
+        done(self.store.close())
+        self.assertEqual(len(self.recorded), ENTRIES // self.every, self.case)
+
+    def open(self, kind: Any, path: Path) -> None:
+        self.store = storage(path, InlineDisk(), machine_for(kind))
+        self.index = self.successResultOf(self.store.open()).applied_index
+
+    def apply_through(self, last: int, random: Random) -> None:
+        """As a replica does: in memory as far as that goes, else with the disk."""
+        while self.index < last:
+            if random.random() < 0.8:
+                self.applied(self.store.apply(self.oracle.entries[self.index : last]))
+            if self.store.owes_digest:
+                self.written(self.store.flush())
+            elif self.index < last:
+                through = random.randint(self.index + 1, last)
+                self.written(self.store.write(Write(commit_index=through, sync=False)))
+
+    def written(self, writing: Any) -> None:
+        written = self.successResultOf(writing)
+        self.applied(written.answers)
+        for index, value in written.digests:
+            self.same(value, self.oracle.digests[index], f"digest at {index}")
+            self.recorded.add(index)
+
+    def applied(self, answers: Any) -> None:
+        for each in answers:
+            self.index += 1
+            self.same(each.index, self.index, "index")
+            expected = self.oracle.answers[self.index]
+            command = bytes(self.oracle.entries[self.index - 1].command).decode()
+            self.same(
+                cut(plain(each.answer), expected), expected, f"answer to {command}"
+            )
+
+    def check_tables(self) -> None:
+        oracle, done = self.oracle, self.successResultOf
+        self.written(self.store.flush())
+        found = done(self.store.read(lambda cursor: rows(cursor, oracle.tables)))
+        for table in oracle.tables:
+            self.same(found[table], oracle.rows[self.index][table], f"rows of {table}")
+        kept = done(self.store.read(digest.digest_at))
+        self.same(kept, (self.index, oracle.digests[self.index]), "kept digest")
+
+    def same(self, today: object, expected: object, what: str) -> None:
+        self.assertEqual(today, expected, f"{what}; entry {self.index}, {self.case}")
