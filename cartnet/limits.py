@@ -316,7 +316,7 @@ entries; what is applied at once waits for its ticks."""
 UNFLUSHED_TICKS_MAX: Final = 20
 """For so long the tables may be behind what was applied."""
 
-DIGEST_ENTRIES: Final = 1_024
+DIGEST_ENTRIES: Final = 4_096
 """After every so many entries the digest of the tables is recorded for comparison."""
 
 DIGESTS_COMPARED_MAX: Final = 64

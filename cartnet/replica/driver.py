@@ -118,7 +118,7 @@ class Driver:
         self._may_serve = False
         self._dispute: Dispute | None = None
         self._standing = (raft.term, type(raft.role), raft.leader)
-        self._ticks_unflushed = 0
+        self._ticks_unflushed = self._flushed_index = 0
         self.stopped = False
 
     # --- what comes from outside ----------------------------------------------------
@@ -154,9 +154,10 @@ class Driver:
         except Exception:
             self._fail(Failure())
             return
-        self._ticks_unflushed = (
-            0 if self._storage.flushed else self._ticks_unflushed + 1
-        )
+        if self._storage.flushed or self._storage.flushed_index != self._flushed_index:
+            self._ticks_unflushed, self._flushed_index = 0, self._storage.flushed_index
+        else:
+            self._ticks_unflushed += 1
         if not isinstance(role, Follower) or self.raft.role is not role:
             self._drain()  # Time alone gives a follower nothing to do or to say.
         if self._flush_due and not self.raft.is_writing and not self.raft.installing:
@@ -356,7 +357,8 @@ class Driver:
         if needed_after is not None:
             most = applied_index - LOG_HELD_ENTRIES_MAX
             kept_after = min(kept_after, max(needed_after, most))
-        too_many = kept_after - base_index
+        # What is compacted is in the tables alone.
+        too_many = min(kept_after, self._storage.flushed_index) - base_index
         if too_many < min(self._log_kept, COMPACT_ENTRIES_MAX):
             return 0
         return base_index + min(too_many, COMPACT_ENTRIES_MAX)

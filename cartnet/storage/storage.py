@@ -115,6 +115,7 @@ class Storage:
     number of reads and writes, then :meth:`close` or :meth:`crash`, after which
     another Storage may open the file.
 
+    :ivar flushed_index: the tables hold what was applied through it.
     :ivar unchecked: it was opened without a look at its rows, and no recount has found
         them right since.
     """
@@ -141,7 +142,7 @@ class Storage:
         self._token_bytes = token_bytes
         self._fence = Fence()
         self._behind = Writer()
-        self._flushed_index = 0
+        self.flushed_index = 0
         # How many writes in hand use the machine's objects; the reactor may not then.
         self._taking = 0
         self._incoming = incoming.Incoming()
@@ -185,8 +186,8 @@ class Storage:
         Deferred and all later ones; the file then holds the state before it.
         """
         flush = None
-        takes = write.uses_objects or (write.flushes and self._taking > 0)
-        if write.flushes and not takes and not self._ending:
+        takes = write.uses_objects or (write.flush and self._taking > 0)
+        if write.flush and not takes and not self._ending:
             flush = self._behind.take()
         interaction = partial(
             perform,
@@ -199,7 +200,7 @@ class Storage:
         return begin(interaction, sync=write.sync).addCallback(self._written)
 
     def _written(self, written: Written) -> Written:
-        self._flushed_index = written.flushed_index
+        self.flushed_index = written.flushed_index
         return written
 
     def apply(self, entries: Sequence[Entry]) -> tuple[Applied, ...]:
@@ -219,7 +220,7 @@ class Storage:
     @property
     def flushed(self) -> bool:
         """Whether the tables hold all that was applied."""
-        return self._flushed_index == self._behind.applied_index
+        return self.flushed_index == self._behind.applied_index
 
     def flush(self) -> Deferred[Written]:
         """Have the tables hold all that is applied: they follow behind."""
@@ -400,7 +401,7 @@ class Storage:
         return installed.addCallback(self._installed)
 
     def _installed(self, done: bool) -> bool:
-        self._flushed_index = self._behind.applied_index
+        self.flushed_index = self._behind.applied_index
         return done
 
     def close(self) -> Deferred[None]:
@@ -499,7 +500,7 @@ class Storage:
         )
 
     def _open_reader(self, recovered: Recovered) -> Recovered:
-        self._flushed_index = recovered.applied_index
+        self.flushed_index = recovered.applied_index
         if not self._ending:
             self._reader = self._disk.open(self._path, read_only=True)
         return recovered

@@ -43,7 +43,8 @@ class Write(msgspec.Struct, frozen=True):
         without: effects are applied again from the log.
     :ivar founders: the file ids of the group's first members by name, or None.
     :ivar lives: the lives of the other members that were met, or None.
-    :ivar compact_through: applied entries up to this index go; 0 where none do.
+    :ivar compact_through: entries up to this index go, which the tables must hold by the
+        end of this write; 0 where none do.
     :ivar flush: whether the tables are to hold afterwards all that is applied.
     """
 
@@ -60,11 +61,6 @@ class Write(msgspec.Struct, frozen=True):
     def uses_objects(self) -> bool:
         """Whether the machine's objects have to be the writer's meanwhile."""
         return self.commit_index > 0
-
-    @property
-    def flushes(self) -> bool:
-        """Whether the tables must follow: what is compacted is in them alone."""
-        return self.flush or self.compact_through > 0
 
     def __post_init__(self) -> None:
         assert self.sync or not (
@@ -313,8 +309,8 @@ def perform(
     if write == Write(entries=write.entries):  # As most are.
         writer.journal = before, end
         return Written(0, (), flushed_index=before.applied_index)
-    effects = _Effects(flush=write.flushes)
-    if flush is None and (write.uses_objects or write.flushes):
+    effects = _Effects(flush=write.flush)
+    if flush is None and (write.uses_objects or write.flush):
         if write.uses_objects:
             # Not through what is known from before: a Write of founders, say, has
             # nobody who would pass on the answers and admissions of what it applies.

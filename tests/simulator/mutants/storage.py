@@ -202,12 +202,10 @@ def _(replace: Replace) -> None:
 @mutant("M112", "the log is compacted past what the tables hold")
 def _(replace: Replace) -> None:
     def perform(writer: Any, write: Any, **rest: Any) -> Any:
-        kept = msgspec.structs.replace(write, compact_through=0)
-        written = former(writer, kept, **rest)
-        journal.compact(writer.cursor, write.compact_through)
+        written = former(writer, write, **rest)
+        journal.compact(writer.cursor, write.compact_through and writer.applied_index)
         return written
 
-    replace(Write, "flushes", property(lambda self: self.flush))
     former = replace(storage, "perform", perform)
 
 
