@@ -97,6 +97,9 @@ ANSWERS_BYTES_MAX: Final = 4 * 1024 * 1024
 """What the answers to a client's requests in hand may come to, by what is known of
 such answers; its next requests wait, so that nobody who reads is cut off for asking."""
 
+GATHERED_BYTES_MAX: Final = 64 * 1024
+"""More for one socket does not wait for the end of the reactor's turn."""
+
 SEND_BUFFER_BYTES_MAX: Final = 8 * 1024 * 1024
 """A client that lets more pile up unread is closed; a peer's messages are dropped."""
 
@@ -302,6 +305,11 @@ APPLY_BYTES_MAX: Final = 4 * 1024 * 1024
 APPLY_AT_ONCE_MAX: Final = 256
 """More committed entries are not applied between two events, but in a transaction."""
 
+SESSIONS_READ_AHEAD_MAX: Final = 20_000
+SESSIONS_READ_AT_ONCE_MAX: Final = 64
+"""The newest sessions, with their carts, are read into memory after a start: so many in
+all, and in each tick in which nothing is being written."""
+
 STATEMENT_ROWS: Final = (128, 16, 4, 1)
 """How many rows one statement writes behind: the most of these that are left."""
 
@@ -317,7 +325,8 @@ UNFLUSHED_TICKS_MAX: Final = 20
 """For so long the tables may be behind what was applied."""
 
 DIGEST_ENTRIES: Final = 4_096
-"""After every so many entries the digest of the tables is recorded for comparison."""
+"""After every so many entries the digest of the tables is recorded for comparison, so
+they are never further behind. A multiple of the 1,024 of releases before 0.5.0."""
 
 DIGESTS_COMPARED_MAX: Final = 64
 """Indexes of which a replica remembers digests, to compare them with others'."""

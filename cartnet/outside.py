@@ -6,8 +6,10 @@ import os
 import random
 import resource
 import socket
+import sys
 import time
 from contextlib import suppress
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred, FailureGroup, race
@@ -25,6 +27,7 @@ from twisted.internet.interfaces import (
 )
 from twisted.internet.threads import deferToThreadPool
 from twisted.logger import Logger
+from twisted.python import log
 from zope.interface import implementer
 
 from cartnet.limits import (
@@ -241,6 +244,24 @@ def keep_steady_time(reactor: Any) -> None:
     """
     assert not reactor.getDelayedCalls(), "timers by the other clock"
     reactor.seconds = time.monotonic
+
+
+def spare_log_context(reactor: Any) -> None:
+    """Have a reactor handle its sockets' events without a context for the legacy log.
+
+    Nothing here reads that, and setting it up is a tenth of what a request costs.
+    """
+    logger = Logger(namespace="cartnet.process")
+
+    def call(_: object, handle: Callable[..., object], *args: object) -> None:
+        try:
+            handle(*args)
+        except Exception:
+            logger.failure("an event of a socket broke")
+
+    module = vars(sys.modules[type(reactor).__module__])
+    if module.get("log") is log:
+        module["log"] = SimpleNamespace(callWithLogger=call, msg=log.msg, err=log.err)
 
 
 def outside(reactor: Any, interfaces: Mapping[str, str] | None = None) -> Seams:

@@ -150,12 +150,13 @@ def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it s
     gc.set_threshold(GARBAGE_OBJECTS_MIN)
     from twisted.internet import reactor
 
-    from cartnet.outside import allow_descriptors, keep_steady_time
+    from cartnet.outside import allow_descriptors, keep_steady_time, spare_log_context
     from cartnet.roles import make_service
     from cartnet.storage.owner import StartError
 
     allow_descriptors()
     keep_steady_time(reactor)
+    spare_log_context(reactor)
     twistd = options.parent or {"nodaemon": True}
     try:
         service = make_service(options.plan, reactor, background=not twistd["nodaemon"])

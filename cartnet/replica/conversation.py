@@ -141,10 +141,7 @@ class Conversation(Protocol):
     def _send(self, line: bytes) -> None:
         if self._is_over:
             return
-        if self.trusted:
-            self._stream.write(line + b"\n")  # Many at once leave together.
-        else:
-            self._outlet.write(line + b"\n")
+        self._listener.outbox.write(self._outlet, line + b"\n")
         if self._paused:
             self._bytes_while_paused += len(line) + 1
             bytes_max = (
@@ -169,6 +166,7 @@ class Conversation(Protocol):
         self._is_over = True
         self._closing_since = self._listener.clock.seconds()
         self._end_serving()
+        self._listener.outbox.flush()
         # A paused producer would be asked for more instead of the stream's end.
         self._stream.unregisterProducer()
         self._stream.loseConnection()
@@ -177,6 +175,7 @@ class Conversation(Protocol):
         """End at once: nothing that comes or is answered from now on counts."""
         if not self._ended:
             self._end()
+            self._listener.outbox.drop(self._outlet)
             self._stream.abortConnection()
 
     def sweep(self, now: float) -> None:
@@ -271,6 +270,7 @@ class Conversation(Protocol):
     def _begin_tls(self, edge: Edge, data: bytes) -> None:
         """Go on by TLS: what has come is its handshake."""
         self._is_secure = True
+        self._listener.outbox.flush()
         self._stream.startTLS(edge.of_port())
         self._stream.protocol.dataReceived(data)
 

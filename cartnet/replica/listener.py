@@ -29,6 +29,7 @@ from cartnet.replica.gate import Gate
 from cartnet.replica.refusals import Refusals
 from cartnet.storage.owner import StartError
 from cartnet.topology.address import is_loopback
+from cartnet.transport.writing import Outbox
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import (
@@ -120,6 +121,7 @@ class Listener:
         self._crowded = seams.crowded
         self.log = log
         self.answer_seconds_max = request_timeout + ANSWER_BACKSTOP_SECONDS
+        self.outbox = Outbox()
         self.in_flight = 0
         self.draining = False
         # In the order they came, which is that in which they are ended.

@@ -345,18 +345,22 @@ def _check_change(change: Any) -> None:
         raise ValueError("name, price, stock or something else must be given")
 
 
+class _Lines(msgspec.Struct, array_like=True):
+    """A struct, since msgspec would work any other type out anew for each order."""
+
+    lines: list[tuple[ItemId, Quantity]]
+
+
 def _check_lines(take: Any) -> None:
     # The machine takes these for granted: it would stop on every replica.
     if not 1 <= len(take.lines) <= CART_LINES_MAX:
         raise ValueError(f"lines must be 1 to {CART_LINES_MAX}")
     if len({line.item for line in take.lines}) != len(take.lines):
         raise ValueError("lines must be of different items")
-    for line in take.lines:
-        try:
-            msgspec.convert(line.item, ItemId)
-            msgspec.convert(line.quantity, Quantity)
-        except msgspec.ValidationError:
-            raise ValueError("lines must be items and quantities") from None
+    try:
+        msgspec.convert([[(line.item, line.quantity) for line in take.lines]], _Lines)
+    except msgspec.ValidationError:
+        raise ValueError("lines must be items and quantities") from None
 
 
 SetQuantity = of(commands.SetQuantity, quantity=QuantityOrNone)

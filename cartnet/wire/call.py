@@ -12,7 +12,7 @@ from cartnet.shop.commands import KeyedCommand
 from cartnet.shop.inventory_commands import TakeLine
 from cartnet.shop.staff import Right
 from cartnet.wire.arguments import TRUSTED_FIELDS, Arguments, Take, described, fields_of
-from cartnet.wire.exact import NotJson, read_exactly
+from cartnet.wire.exact import BACKSLASH, COLON, NotJson, read_exactly
 from cartnet.wire.shown import shown
 
 Asker = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
@@ -75,14 +75,14 @@ class Call:
 
         :raises Refused: ``bad_request``.
         """
-        if b"\\" not in line:
+        if BACKSLASH not in line:
             try:
                 decoded: Arguments = self._decode(line)
             except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
                 pass
             else:
                 # As many colons as fields are present: no key stands twice.
-                colons = line.count(b":")
+                colons = line.count(COLON)
                 if colons == self._required_count:
                     return decoded
                 may_have_all = trusted or not self._has_trusted_fields

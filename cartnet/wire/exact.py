@@ -22,6 +22,9 @@ _INTEGER_DIGITS_MAX = len(str(INTEGER_MAX))
 # Possessive, and content with a string that never ends: never quadratic.
 _TOKENS = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[\[{]++|[\]}]++', re.DOTALL)
 _SIGNS = '",[]{}'
+BACKSLASH, COLON = b"\\:"
+"""What tells whether a line has to be read exactly; numbers are quicker to look for."""
+
 _UNFIT = re.compile("[\0\ud800-\udfff]")
 
 

@@ -15,7 +15,7 @@ from cartnet.limits import (
     SESSION_CHARACTERS_MAX,
 )
 from cartnet.wire.definitions import CALLS, READS
-from cartnet.wire.exact import Exact, NotJson, has_unfit, read_exactly
+from cartnet.wire.exact import BACKSLASH, COLON, Exact, NotJson, has_unfit, read_exactly
 from cartnet.wire.forms import CallName, Key, RequestId
 from cartnet.wire.framing import encode_line
 from cartnet.wire.shown import shown
@@ -47,7 +47,6 @@ class Request(
 _FIELDS: Final = Request.__struct_fields__
 _decode = msgspec.json.Decoder(Request).decode
 _values = msgspec.structs.astuple
-_BACKSLASH, _COLON = b"\\:"
 
 
 class BadLine(Exception):
@@ -69,7 +68,7 @@ def decode_request(line: bytes) -> Request:
     :raises BadLine: for anything else, with its id where it has a usable one.
     """
     # An escape may hide NUL or half a surrogate pair, hence the exact way for all.
-    if _BACKSLASH not in line:
+    if BACKSLASH not in line:
         try:
             if not line.isascii():
                 line.decode()
@@ -108,10 +107,10 @@ def _is_sound(request: Request, line: bytes) -> bool:
     """Whether nothing can be wrong with a request that was decoded; fast."""
     request_id, call, args, session, key, stale = _values(request)
     fields = 2
-    colons = line.count(_COLON)
+    colons = line.count(COLON)
     if args is not NO_ARGUMENTS:
         fields += 1
-        colons -= bytes(args).count(_COLON)
+        colons -= bytes(args).count(COLON)
     if session is not None:
         fields += 1
         if len(session) > SESSION_CHARACTERS_MAX:

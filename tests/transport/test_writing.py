@@ -14,7 +14,7 @@ from twisted.internet.threads import deferToThread
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
-from cartnet.transport.writing import Outlet
+from cartnet.transport.writing import Outbox, Outlet
 
 reactor: Any = _reactor
 
@@ -57,6 +57,21 @@ class OutletTests(TestCase):
         for line in lines:
             outlet.write(line)
         stream.loseConnection()
+
+        with other.makefile("rb") as file:
+            self.assertEqual(await deferToThread(file.read), b"".join(lines))
+
+    async def test_gathered(self) -> None:
+        """An outbox writes all, in order, but for what it was told to drop."""
+        stream, other = await self.connect()
+        outbox, outlet = Outbox(), Outlet(stream)
+        lines = [b"%0999d\n" % number for number in range(10_000)]
+
+        outbox.write(outlet, b"dropped\n")
+        outbox.drop(outlet)
+        for line in lines:
+            outbox.write(outlet, line)
+        await deferLater(reactor, 0, stream.loseConnection)
 
         with other.makefile("rb") as file:
             self.assertEqual(await deferToThread(file.read), b"".join(lines))
