@@ -70,8 +70,7 @@ class EventReports:
         if not self._store.leads:
             return EVENTS_SECONDS
         try:
-            # Both are in memory; a stale read would have the tables written first.
-            known, events = await self._timely(self._store.read(_state))
+            known, events = await self._timely(self._store.read(_state, stale=True))
             if known is not None and events > self._reported:
                 asked = self._inventory.call(
                     "place_events", {"group_id": known, "events": events}, resend=True

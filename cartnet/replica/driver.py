@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
-from twisted.internet.defer import Deferred, succeed
+from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
 from cartnet.consensus.follower import Follower
@@ -30,7 +30,7 @@ from cartnet.limits import (
 )
 from cartnet.replica.pending import Proposals, Reads
 from cartnet.replica.snapshots import Snapshots
-from cartnet.shop.tables import Tables
+from cartnet.shop.tables import NotInMemory, Tables
 from cartnet.storage.transaction import Write
 
 if TYPE_CHECKING:
@@ -160,9 +160,13 @@ class Driver:
             self._ticks_unflushed += 1
         if not isinstance(role, Follower) or self.raft.role is not role:
             self._drain()  # Time alone gives a follower nothing to do or to say.
-        if self._flush_due and not self.raft.is_writing and not self.raft.installing:
+        if self.stopped or self.raft.is_writing or self.raft.installing:
+            return
+        if self._flush_due:
             self._ticks_unflushed = 0
             self._storage.flush().addErrback(self._fail)
+        elif self._storage.may_read_ahead:
+            self._storage.read_ahead().addErrback(self._fail)
 
     @property
     def _flush_due(self) -> bool:
@@ -219,7 +223,12 @@ class Driver:
         :raises cartnet.errors.Refused: ``unavailable``.
         """
         self.check_undisputed()
-        # Not from memory: that may be ahead of the tables, which the next one may ask.
+        try:
+            return succeed(self._storage.glance(query))
+        except NotInMemory:
+            pass
+        except Exception:
+            return fail()
         answered: Deferred[T] = Deferred()
 
         def read(_: object) -> None:
@@ -312,7 +321,7 @@ class Driver:
         """Do one round; say whether another is due without waiting for the disk."""
         raft = self.raft
         self._notice_dispute()
-        if raft.leads and not raft.handing_over and self._proposals.waiting:
+        if self._proposals.waiting and raft.leads and not raft.handing_over:
             self._proposals.proposed(
                 raft.propose(self._proposals.payloads()), raft.term
             )
@@ -322,8 +331,10 @@ class Driver:
             self._surroundings.send(voter, message)
         self._apply()
         self._notice_office()
-        self._read(output.confirmed_reads)
-        self._fetch(output.fetches)
+        if self._reads:
+            self._read(output.confirmed_reads)
+        if output.fetches:
+            self._fetch(output.fetches)
         self._snapshots.go_on(output)
         if self._snapshots.installs(self._installed):
             return False
@@ -333,14 +344,16 @@ class Driver:
         if not ready.must_sync and ready.commit_index <= raft.applied_index:
             self._finish(ready, raft.applied_index)
             return True
+        compact_through = self._compact_through()
         write = Write(
             ready.hard_state,
             ready.entries,
             # Else the file hears of it with the tables: that is a page less to sync.
             ready.commit_index if ready.commit_index > raft.applied_index else 0,
             ready.must_sync,
-            compact_through=self._compact_through(),
-            flush=self._flush_due,
+            compact_through=compact_through,
+            # What is compacted is in the tables alone.
+            flush=self._flush_due or compact_through > self._storage.flushed_index,
         )
         if write.flush:
             self._ticks_unflushed = 0
@@ -357,8 +370,7 @@ class Driver:
         if needed_after is not None:
             most = applied_index - LOG_HELD_ENTRIES_MAX
             kept_after = min(kept_after, max(needed_after, most))
-        # What is compacted is in the tables alone.
-        too_many = min(kept_after, self._storage.flushed_index) - base_index
+        too_many = kept_after - base_index
         if too_many < min(self._log_kept, COMPACT_ENTRIES_MAX):
             return 0
         return base_index + min(too_many, COMPACT_ENTRIES_MAX)

@@ -52,6 +52,9 @@ STOCK_TOO_SMALL: Final = Refusal(
     "conflict", "The stock of an item cannot fall below zero."
 )
 
+_RECENT: Final = "recent items"
+"""The note of a revision, and of all items that have changed after it, by id."""
+
 _ITEM_BYTES: Final = 150
 """What an item takes of a line at most, besides its texts."""
 
@@ -153,8 +156,7 @@ def changes(
     if from_revision is None or not oldest <= from_revision <= latest:
         return Changes(latest, True, items(tables, hidden=hidden).items, ())
     # Sorted here, or SQLite would go through all items in the order of their ids.
-    changed = tables.select(state.Item, "revision > ?", from_revision)
-    changed.sort(key=lambda item: item.item)
+    changed = sorted(_changed(tables, from_revision), key=lambda item: item.item)
     if len(changed) > CATALOGUE_ITEMS_MAX:
         return Changes(latest, True, items(tables, hidden=hidden).items, ())
     here = [
@@ -167,6 +169,14 @@ def changes(
         tuple([shown(item) for item in here]),
         tuple([item.item for item in changed if item.item not in ids]),
     )
+
+
+def _changed(tables: Tables, after: int) -> list[state.Item]:
+    """Return the items of later revisions: from memory, for watchers that keep up."""
+    recent = tables.notes.get(_RECENT)
+    if recent is None or after < recent[0]:
+        return tables.select(state.Item, "revision > ?", after)
+    return [item for item in recent[1].values() if item.revision > after]
 
 
 def find(tables: Tables, item: str) -> Item | None:
@@ -399,6 +409,9 @@ def write(tables: Tables, old: state.Item | None, new: state.Item) -> None:
 def _write(tables: Tables, item: state.Item) -> None:
     tables.put(item)
     tables.note(state.Item, item.revision)
+    if _RECENT not in tables.notes:
+        tables.note(_RECENT, (item.revision, {}))
+    tables.note(item.item, item, tables.notes[_RECENT][1])
 
 
 def _known(tables: Tables, item: str) -> state.Item:

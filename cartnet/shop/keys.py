@@ -174,6 +174,11 @@ def forget_user(tables: Tables, username: str) -> None:
     tables.note((_USED, username), (0, b""))  # Whoever is called that next begins anew.
 
 
+def read_ahead(tables: Tables, username: str) -> None:
+    """Have in memory what a user's next key needs."""
+    _used(tables, username)
+
+
 def _used(tables: Tables, username: str) -> tuple[int, bytes]:
     """Return the number of a user's last key, 0 without any, and the fingerprints of
     all, oldest first; those of some forgotten keys may be among them.

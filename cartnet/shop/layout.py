@@ -168,9 +168,12 @@ class Table:
             names = [each.name for each in self.columns[:width]]
             rest = [name for name in names if name not in self.key]
             changes = ", ".join(f"{name} = excluded.{name}" for name in rest)
+            # Else SQLite copies each page that the rows touch, to take them back where
+            # a later one fails. Then the whole transaction is taken back anyway.
+            verb = "INSERT" if rows == 1 else "INSERT OR FAIL"
             marks = f"({', '.join('?' * width)})"
             known = self._upserts[width, rows] = (
-                f"INSERT INTO {self.name} ({', '.join(names)})"
+                f"{verb} INTO {self.name} ({', '.join(names)})"
                 f" VALUES {', '.join([marks] * rows)}"
                 f" ON CONFLICT ({', '.join(self.key)}) DO UPDATE SET {changes}"
             )

@@ -9,6 +9,7 @@ Read in this order::
     snapshot.py     the tables as rows, copied out at one index
     incoming.py     a snapshot that comes, put in place at once
     transaction.py  what one commit holds
+    reading_ahead.py  what the next commands will need, after a start
     owner.py        whose file it is
     folders.py      names that outlast a power cut
     lock.py         one process a file

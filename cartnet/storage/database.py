@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 SOUND_VERSIONS: Final = ((3, 44, 6), (3, 50, 7), (3, 51, 3))
 """The first sound one of each branch that was mended; all later branches are."""
 
-WAL_PAGES_MAX: Final = 2_000
+WAL_PAGES_MAX: Final = 4_000
 """Pages (4 KiB) of WAL after which a commit copies them into the database."""
 
 WAL_BYTES_KEPT_MAX: Final = 32 * 1024 * 1024
@@ -140,7 +140,9 @@ class _OneThread:
 
 
 class _Pool(adbapi.ConnectionPool):
-    """One connection in one thread."""
+    """One connection in one thread, which jobs get without a wrapper around it."""
+
+    connectionFactory: Any = staticmethod(adbapi.ConnectionPool.connect)  # noqa: N815 # Twisted's name
 
     def __init__(self, module: str, database: str, **options: Any) -> None:
         self._thread = _OneThread(database)
@@ -237,6 +239,7 @@ class ThreadWorker:
         try:
             if self._read_only:
                 connection.execute("PRAGMA query_only = ON")
+                connection.execute("PRAGMA cache_size = -8000")
             else:
                 # SQLite gives -wal and -shm the mode of the database.
                 self._path.chmod(0o600)
@@ -258,13 +261,14 @@ _WRITER_PRAGMAS: Final = (
     # macOS alone: its fsync leaves the data in the drive's cache.
     "fullfsync = ON",
     "checkpoint_fullfsync = ON",
+    # In KiB: the pages that one transaction changes must not spill.
+    "cache_size = -24000",
 )
 _PRAGMAS: Final = (
     "foreign_keys = ON",
     "trusted_schema = OFF",
     "cell_size_check = ON",
     "temp_store = MEMORY",
-    "cache_size = -8000",
 )
 
 

@@ -21,12 +21,14 @@ from cartnet import versions
 from cartnet.limits import CACHE_BYTES_MAX, CACHE_ENTRIES_MAX, CHECKED_FIRST_BYTES_MAX
 from cartnet.shop import group
 from cartnet.shop.layout import create
+from cartnet.shop.state import Cart
 from cartnet.shop.tables import Tables
 from cartnet.storage import claims, digest, incoming, journal, owner, schema, snapshot
 from cartnet.storage.digest import Comparison, StateDamaged
 from cartnet.storage.folders import sync_folder
 from cartnet.storage.journal import Damaged
 from cartnet.storage.owner import Owner, StartError
+from cartnet.storage.reading_ahead import newest_sessions, read_some
 from cartnet.storage.transaction import (
     Applied,
     Fence,
@@ -145,6 +147,7 @@ class Storage:
         self.flushed_index = 0
         # How many writes in hand use the machine's objects; the reactor may not then.
         self._taking = 0
+        self._unread: list[str] = []
         self._incoming = incoming.Incoming()
         self._writer: Worker | None = None
         self._reader: Worker | None = None
@@ -243,6 +246,15 @@ class Storage:
 
         self._taking += 1
         return self._write(interaction, sync=sync).addBoth(done)
+
+    @property
+    def may_read_ahead(self) -> bool:
+        """Whether there is more to :meth:`read_ahead`, and nobody uses the objects."""
+        return bool(self._unread) and not self._taking
+
+    def read_ahead(self) -> Deferred[None]:
+        """Bring some of the objects into memory that are likely to be needed."""
+        return self._write_tables(partial(read_some, sessions=self._unread), sync=False)
 
     def glance(self, query: Callable[[Tables], T]) -> T:
         """Run a query here and now, over what the writer has in memory.
@@ -469,6 +481,8 @@ class Storage:
             cursor, bytes_max=self._checked_first_bytes, check=self._check_goes_on
         )
         schema.keep(cursor)
+        if Cart in self._machine.kinds:
+            self._unread = newest_sessions(cursor)
         state = journal.state(cursor)
         writer.applied_index = state.applied_index
         starts = owner.count_start(cursor)

@@ -43,8 +43,8 @@ class Write(msgspec.Struct, frozen=True):
         without: effects are applied again from the log.
     :ivar founders: the file ids of the group's first members by name, or None.
     :ivar lives: the lives of the other members that were met, or None.
-    :ivar compact_through: entries up to this index go, which the tables must hold by the
-        end of this write; 0 where none do.
+    :ivar compact_through: entries up to this index go, which the tables must hold by
+        the end of this write; 0 where none do.
     :ivar flush: whether the tables are to hold afterwards all that is applied.
     """
 
@@ -427,8 +427,9 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
     tables, command = writer.tables, bytes(entry.command)
     writer.entries_begun += 1
     answer = applying.apply(tables, entry.index, command, machine)
-    writer.entries_done += 1
+    # In this order: who has glanced at the entry must find the tables behind it.
     writer.applied_index = effects.applied_index = entry.index
+    writer.entries_done += 1
     effects.answers.append(Applied(entry.index, entry.term, answer))
     if digest.due(entry.index, command):
         # Here, not at the end: what is compared is the state after this entry.

@@ -11,7 +11,6 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
 from cartnet.consensus.messages import HardState
-from cartnet.limits import DIGEST_ENTRIES
 from cartnet.storage import digest
 from cartnet.storage.database import ThreadedDisk
 from cartnet.storage.journal import NULL_COMMAND
@@ -56,15 +55,16 @@ class RecordedTests(DigestCase):
     def test_within_a_batch(self) -> None:
         """What is recorded is the digest after just that entry, however many are
         applied in its transaction."""
-        entries = numbered(1, DIGEST_ENTRIES + 5)
+        self.patch(digest, "DIGEST_ENTRIES", 64)
+        entries = numbered(1, digest.DIGEST_ENTRIES + 5)
         together = self.opened("together.db")
         alone = self.opened("alone.db")
         at_once = self.written(together, Write(HardState(1), entries, len(entries)))
-        self.written(alone, Write(HardState(1), entries, DIGEST_ENTRIES - 1))
-        exactly = self.written(alone, Write(commit_index=DIGEST_ENTRIES))
+        self.written(alone, Write(HardState(1), entries, digest.DIGEST_ENTRIES - 1))
+        exactly = self.written(alone, Write(commit_index=digest.DIGEST_ENTRIES))
         index, value = self.successResultOf(read_flushed(alone, digest.digest_at))
 
-        self.assertEqual(index, DIGEST_ENTRIES)
+        self.assertEqual(index, digest.DIGEST_ENTRIES)
         self.assertEqual(exactly.digests, ((index, value),))
         self.assertEqual(at_once.digests, exactly.digests)
         self.assertEqual(

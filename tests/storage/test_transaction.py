@@ -281,7 +281,7 @@ class ApplyTests(StorageCase):
         for beside in (
             Write(founders={"s1r0": "07" * 16}),
             Write(lives={"s1r1": Life("f1", 1, "now")}),
-            Write(compact_through=3),
+            Write(compact_through=3, flush=True),
         ):
             written = self.successResultOf(store.write(beside))
             self.assertEqual(written.answers, ())

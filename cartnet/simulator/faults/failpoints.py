@@ -177,7 +177,7 @@ class Failpoints:
         self._hooks.add(disk.after, after)
 
     def _is_it(self, what: str, name: str, sql: str) -> bool:
-        if not sql.startswith(STATEMENTS[what]):
+        if not sql.replace(" OR FAIL", "").startswith(STATEMENTS[what]):
             return False
         if what in (_TERM, _NO_TERM):
             return self._has_new_term(name) == (what == _TERM)

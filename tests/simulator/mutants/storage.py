@@ -18,7 +18,7 @@ from cartnet.storage import digest, journal, owner, schema, storage
 from cartnet.storage.digest import Comparison
 from cartnet.storage.storage import Storage
 from cartnet.storage.syncs import SyncFailed
-from cartnet.storage.transaction import Write, Writer, WriterJob
+from cartnet.storage.transaction import Writer, WriterJob
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -202,10 +202,16 @@ def _(replace: Replace) -> None:
 @mutant("M112", "the log is compacted past what the tables hold")
 def _(replace: Replace) -> None:
     def perform(writer: Any, write: Any, **rest: Any) -> Any:
-        written = former(writer, write, **rest)
-        journal.compact(writer.cursor, write.compact_through and writer.applied_index)
+        kept = msgspec.structs.replace(write, compact_through=0)
+        written = former(writer, kept, **rest)
+        journal.compact(writer.cursor, write.compact_through)
         return written
 
+    def write(self: Any, write: Any) -> Any:
+        flush = write.flush and not write.compact_through
+        return former_write(self, msgspec.structs.replace(write, flush=flush))
+
+    former_write = replace(Storage, "write", write)
     former = replace(storage, "perform", perform)
 
 

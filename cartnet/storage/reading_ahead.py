@@ -1,0 +1,40 @@
+"""Brings into memory, after a start, what a shard's next commands are likely to need.
+
+An entry whose objects are missing costs a transaction, and holds up all behind it.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.limits import (
+    OBJECTS_KEPT_MAX,
+    SESSIONS_READ_AHEAD_MAX,
+    SESSIONS_READ_AT_ONCE_MAX,
+)
+from cartnet.shop import keys
+from cartnet.shop.state import Cart, Session
+
+if TYPE_CHECKING:
+    from cartnet.seams import Cursor
+    from cartnet.storage.transaction import Writer
+
+
+def newest_sessions(cursor: Cursor) -> list[str]:
+    """Return the sessions to read, the newest last."""
+    cursor.execute(
+        "SELECT session FROM sessions ORDER BY ends_at DESC LIMIT ?",
+        (SESSIONS_READ_AHEAD_MAX,),
+    )
+    return [session for (session,) in reversed(cursor.fetchall())]
+
+
+def read_some(writer: Writer, sessions: list[str]) -> None:
+    """Read what goes with the last sessions of a list, and take them out of it."""
+    tables = writer.tables
+    for _ in range(min(len(sessions), SESSIONS_READ_AT_ONCE_MAX)):
+        if (session := tables.get(Session, sessions.pop())) is not None:
+            tables.get(Cart, session.username)
+            keys.read_ahead(tables, session.username)
+    if tables.held > OBJECTS_KEPT_MAX // 2:  # The rest is for those who do come.
+        sessions.clear()
