@@ -31,13 +31,13 @@ class Schedule:
     """
 
     def __init__(
-        self, backups: Backups, source: str, reactor: Any, seams: Seams, log: Logger
+        self, backups: Backups, source: str, reactor: Any, seams: Seams, logger: Logger
     ) -> None:
         self._backups = backups
         self._source = source
         self._reactor = reactor
         self._seams = seams
-        self._log = log
+        self._logger = logger
         self._running: Deferred[None] | None = None
 
     def led(self) -> None:
@@ -53,7 +53,7 @@ class Schedule:
 
     def _ended(self, failure: Any) -> None:
         if not failure.check(CancelledError):
-            self._log.failure("backups are made no more", failure)
+            self._logger.failure("backups are made no more", failure)
 
     async def _run(self) -> None:
         while True:
@@ -62,7 +62,7 @@ class Schedule:
                 if due is not None:
                     await self._make(due)
             except OSError as error:
-                self._log.error("no backup can be made: {why}", why=str(error))
+                self._logger.error("no backup can be made: {why}", why=str(error))
             await deferLater(self._seams.clock, LOOK_SECONDS)
 
     def _due(self) -> Path | None:
@@ -85,9 +85,9 @@ class Schedule:
         )
         if status:
             why = errors.decode("utf-8", "replace").strip()
-            self._log.error("no backup was made: {why}", why=why)
+            self._logger.error("no backup was made: {why}", why=why)
             return
-        self._log.info("a backup was made: {file}", file=str(file))
+        self._logger.info("a backup was made: {file}", file=str(file))
         await self._seams.in_thread(self._drop_old)
 
     def _drop_old(self) -> None:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 def link_mail(
-    configuration: Configuration, reactor: Any, seams: Seams, log: Logger
+    configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
 ) -> MailLink | None:
     """What mails links to new passwords, if the shop has mail and an address."""
     if configuration.mail is None or not configuration.mails_links:
@@ -33,7 +33,7 @@ def link_mail(
     # Here, since what it needs takes a moment to import.
     from cartnet.deliveries.links import LinkMail
 
-    return LinkMail(configuration.shop, configuration.mail, reactor, seams, log)
+    return LinkMail(configuration.shop, configuration.mail, reactor, seams, logger)
 
 
 def beside_inventory(
@@ -42,19 +42,19 @@ def beside_inventory(
     seams: Seams,
     clients: Mapping[str, Client],
     store: Store,
-    log: Logger,
+    logger: Logger,
     broken: Callable[[Failure], None],
 ) -> Leading | None:
     """What one process of the cluster does besides, at any time."""
     parts: list[Leading] = []
-    telling = _deliveries(configuration, reactor, seams, clients, store, log, broken)
+    telling = _deliveries(configuration, reactor, seams, clients, store, logger, broken)
     if telling is not None:
         parts.append(telling)
     if configuration.backups is not None:
         from cartnet.backups import Schedule
 
         source = configuration.source
-        parts.append(Schedule(configuration.backups, source, reactor, seams, log))
+        parts.append(Schedule(configuration.backups, source, reactor, seams, logger))
     return Together(*parts) if parts else None
 
 
@@ -64,7 +64,7 @@ def _deliveries(
     seams: Seams,
     clients: Mapping[str, Client],
     store: Store,
-    log: Logger,
+    logger: Logger,
     broken: Callable[[Failure], None],
 ) -> Leading | None:
     """What tells webhooks and people of orders, if anybody is to be told.
@@ -84,15 +84,15 @@ def _deliveries(
     orders = OrderFeed(
         clients[topology.inventory.name], ShardIds(shards), seams.clock, timeout
     )
-    found = receivers(configuration, reactor, seams, log)
+    found = receivers(configuration, reactor, seams, logger)
     begin = partial(
         Delivery,
         store=store,
         orders=orders,
         seams=seams,
         request_timeout=timeout,
-        log=log,
+        logger=logger,
         broken=broken,
-        given_up=warning(configuration, reactor, seams, log),
+        given_up=warning(configuration, reactor, seams, logger),
     )
     return Deliveries(found, orders, begin)

@@ -61,7 +61,7 @@ class DatabaseGroups:
         reactor: Any,
         seams: Seams,
         passwords: Passwords,
-        log: Logger,
+        logger: Logger,
         broken: Callable[[Failure], None],
         beside_inventory: Callable[..., Leading | None],
         mail_link: MailLink | None,
@@ -81,7 +81,7 @@ class DatabaseGroups:
         self._connections = Connections(reactor, seams.in_thread, configuration.engine)
         self._news = News(self._connections, seams.clock, self._heard)
         self._looks = 0
-        self._log = log
+        self._logger = logger
         self._broken = broken
         self._opening: Deferred[None] | None = None
         self._was_reachable = False
@@ -94,7 +94,7 @@ class DatabaseGroups:
             seams,
             passwords,
             self._timeout,
-            log,
+            logger,
             broken,
             operator_password=configuration.operator_password,
             first_password=PasswordFile(
@@ -110,14 +110,14 @@ class DatabaseGroups:
                 self.clients[topology.inventory.name],
                 passwords,
                 self._timeout,
-                log,
+                logger,
                 broken,
                 configuration.shop,
                 mail_link,
             )
             self._add(group, shard)
         beside = beside_inventory(
-            configuration, reactor, seams, self.clients, inventory, log, broken
+            configuration, reactor, seams, self.clients, inventory, logger, broken
         )
         self._leadership: Leadership | None = None
         if beside is not None:
@@ -137,14 +137,14 @@ class DatabaseGroups:
             self._catalogue,
             seams,
             self._timeout,
-            log,
+            logger,
             located,
             shop=configuration.shop,
             mail=configuration.mails_links,
         )
         names = [shard.name for shard in topology.shards]
         self.balancers = homes.calls = DirectoryCalls(
-            self.directory, router, names, seams, self._timeout, log, broken
+            self.directory, router, names, seams, self._timeout, logger, broken
         )
         self._calls[topology.balancers.name] = self.balancers
         self._looking = LoopingCall(self._look)
@@ -160,7 +160,7 @@ class DatabaseGroups:
             seams,
             self._timeout,
             self._changed,
-            self._log,
+            self._logger,
             self._terms,
         )
         self._stores.append(store)
@@ -194,10 +194,10 @@ class DatabaseGroups:
         reachable = self._connections.reachable
         if reachable != self._was_reachable:
             if reachable:
-                self._log.info("the database answers again")
+                self._logger.info("the database answers again")
             else:
                 why = self._connections.trouble
-                self._log.warn("the database does not answer: {why}", why=why)
+                self._logger.warn("the database does not answer: {why}", why=why)
         if reachable and not self._was_reachable:
             for client in self.clients.values():
                 client.renew()
@@ -233,7 +233,7 @@ class DatabaseGroups:
                 # It may come up later than this, or another process be at it, too.
                 if str(error) != told:
                     told = str(error)
-                    self._log.warn("the database is waited for: {why}", why=told)
+                    self._logger.warn("the database is waited for: {why}", why=told)
                     complain(f"cartnet: the database is waited for: {told.strip()}")
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
         for calls in self._calls.values():

@@ -186,7 +186,7 @@ class Descriptors:
     """How many files and connections this process may have."""
 
     def __init__(self) -> None:
-        self._log = Logger(namespace="cartnet.process")
+        self._logger = Logger(namespace="cartnet.process")
         self._told = False
 
     def crowded(self) -> bool:
@@ -199,7 +199,7 @@ class Descriptors:
             return False
         if not self._told:
             self._told = True
-            self._log.warn(
+            self._logger.warn(
                 "{used} of {most} descriptors are in use, and the rest is kept for the"
                 " cluster itself: from now on new clients take the places of the oldest"
                 " ones; `ulimit -n`, or LimitNOFILE= of systemd, allows more",

@@ -68,7 +68,7 @@ class Process(Service):
         cluster: Cluster,
         console: Console | None,
         logs: Logs,
-        log: Logger,
+        logger: Logger,
         *,
         background: bool = False,
     ) -> None:
@@ -80,7 +80,7 @@ class Process(Service):
         self._cluster = cluster
         self._console = console
         self._logs = logs
-        self._log = log
+        self._logger = logger
         self._admin = _AdminDoor()
         self._terminals = [number for number in range(3) if os.isatty(number)]
         self._admin_port: IListeningPort | None = None
@@ -99,11 +99,11 @@ class Process(Service):
         try:
             self._open()
         except StartError as error:
-            self._log.error("{error}", error=error)
+            self._logger.error("{error}", error=error)
             self._give_up(str(error))
         except Exception as error:
             # twistd itself would tell the log alone.
-            self._log.failure("the start failed")
+            self._logger.failure("the start failed")
             self._give_up(
                 f"the start failed: {type(error).__name__}: {error}; the traceback is"
                 f" in {self._plan.configuration.logs}/"
@@ -142,7 +142,7 @@ class Process(Service):
 
     def _did_not_start(self, failure: Failure) -> None:
         if failure.check(StartError, Refused) is None:
-            self._log.failure("the start failed", failure)
+            self._logger.failure("the start failed", failure)
         complain(f"cartnet: {failure.value}")
         self._end_process(exit_status=1)
 
@@ -255,7 +255,7 @@ class Process(Service):
             self._cluster,
             self._plan.configuration.admin_password,
             self._end_process,
-            self._log,
+            self._logger,
         )
 
     # --- signals that end nothing ---------------------------------------------------
@@ -283,7 +283,7 @@ class Process(Service):
         """The terminal was closed, which ends the process, or somebody wants the
         configuration read again."""
         if self._terminals and not any(map(os.isatty, self._terminals)):
-            self._log.info("the terminal was closed")
+            self._logger.info("the terminal was closed")
             self._end_process()
             return
         self._logs.reopen()
@@ -291,9 +291,9 @@ class Process(Service):
         try:
             configuration = read_again(self._plan.configuration)
         except ConfigurationError as error:
-            self._log.error("{error}; nothing has changed", error=error)
+            self._logger.error("{error}; nothing has changed", error=error)
             return
-        self._log.info(
+        self._logger.info(
             "{source} was read again: the admin password, chaos and the metrics token"
             " are as it says now; all else counts from the next start",
             source=source,
@@ -363,7 +363,7 @@ class Process(Service):
         say(f"stopped{where}")
 
     def _console_failed(self, failure: Failure) -> None:
-        self._log.failure("the console did not stop in order", failure)
+        self._logger.failure("the console did not stop in order", failure)
 
 
 def _hear_one_signal() -> None:

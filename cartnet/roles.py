@@ -74,12 +74,12 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         raise _no_log(error) from None
     bare = outside(reactor, plan.interfaces)
     seams = secured(configuration, bare, (*plan.replicas, "console")[0])
-    log = Logger("cartnet.process", observer=logs.process)
+    logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(seams.in_thread, logs.tail)
     groups: DatabaseGroups | None = None
     if configuration.engine is not None:
         groups = database_groups(
-            plan, reactor, seams, log, lambda why: process.broken(why)
+            plan, reactor, seams, logger, lambda why: process.broken(why)
         )
     supervisor: InProcess | ChildProcesses
     if plan.processes:
@@ -90,7 +90,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
             plan.replicas,
             lambda name: command(name, plan.options(name)),
             read_log,
-            log,
+            logger,
         )
     else:
         # A dozen writer threads hand the interpreter to each other and to the reactor:
@@ -103,7 +103,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
             plan.replicas,
             replicas.host,
             read_log,
-            log,
+            logger,
             emptied=lambda why: process.emptied(why),
             chaos=configuration.chaos,
         )
@@ -117,7 +117,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         balancers = configuration.topology.balancers.name
         seen[balancers] = group_clients(configuration, seams, "admin")[balancers]
     cluster = cluster_view(plan, seams, supervisor, seen)
-    console = make_console(plan, reactor, seams, cluster, clients, log)
+    console = make_console(plan, reactor, seams, cluster, clients, logger)
     process = Process(
         plan,
         reactor,
@@ -126,7 +126,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         cluster,
         console,
         logs,
-        log,
+        logger,
         background=background,
     )
     service = LoggedService(logs.process, process)
@@ -134,7 +134,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         from cartnet.transport.expiry import daily_look
 
         names = plan.replicas or ("console",)
-        daily_look(configuration.tls, names, seams, log).setServiceParent(service)
+        daily_look(configuration.tls, names, seams, logger).setServiceParent(service)
     return service
 
 
@@ -164,7 +164,7 @@ def database_groups(
     plan: Plan,
     reactor: Any,
     seams: Seams,
-    log: Logger,
+    logger: Logger,
     broken: Callable[[Failure], None],
 ) -> DatabaseGroups:
     """The groups whose objects a database has; they open with the reactor.
@@ -188,10 +188,10 @@ def database_groups(
         reactor,
         seams,
         passwords,
-        log,
+        logger,
         broken,
         beside_inventory,
-        link_mail(plan.configuration, reactor, seams, log),
+        link_mail(plan.configuration, reactor, seams, logger),
     )
     reactor.callWhenRunning(groups.open)
     reactor.addSystemEventTrigger("after", "shutdown", groups.stop)
@@ -225,7 +225,7 @@ def make_console(
     seams: Seams,
     cluster: Cluster,
     clients: Callable[[str], Mapping[str, GroupClient | LocalClient]],
-    log: Logger,
+    logger: Logger,
 ) -> Console | None:
     """Make the console, where this process is to serve one."""
     if plan.console is None:
@@ -240,7 +240,7 @@ def make_console(
         seams,
         cluster,
         clients("console"),
-        log,
+        logger,
     )
 
 
@@ -349,8 +349,8 @@ class Replicas:
         configuration = self._plan.configuration
         timing = configuration.timing
         group = configuration.topology.group_of(name)
-        log = self._logger(name, lambda: replica.term)
-        gate = Gate(name, self._seams.clock, log)
+        logger = self._logger(name, lambda: replica.term)
+        gate = Gate(name, self._seams.clock, logger)
         seams = gated(secured(configuration, self._seams, name), gate)
         membership = Membership(
             cluster=configuration.topology.cluster,
@@ -376,10 +376,10 @@ class Replicas:
             membership,
             seams,
             storage,
-            partial(self._calls, group, seams, clients, catalogue, log),
+            partial(self._calls, group, seams, clients, catalogue, logger),
             partial(self._supervise, name),
             self._recounts,
-            log,
+            logger,
             clients=tuple(clients.values()),
             started=catalogue.start if group.kind == "balancer" else None,
             gate=gate,
@@ -404,7 +404,7 @@ class Replicas:
         seams: Seams,
         clients: Mapping[str, GroupClient],
         catalogue: Catalogue,
-        log: Logger,
+        logger: Logger,
         store: Store,
         broken: Callable[[Failure], None],
     ) -> Calls:
@@ -423,7 +423,7 @@ class Replicas:
                     catalogue,
                     seams,
                     timeout,
-                    log,
+                    logger,
                     located,
                     lambda: store.version,
                     configuration.shop,
@@ -431,7 +431,7 @@ class Replicas:
                 )
                 shards = [shard.name for shard in topology.shards]
                 return DirectoryCalls(
-                    store, router, shards, seams, timeout, log, broken
+                    store, router, shards, seams, timeout, logger, broken
                 )
             case "shard":
                 from cartnet.calls.shard import ShardCalls
@@ -443,10 +443,10 @@ class Replicas:
                     inventory,
                     self._passwords,
                     timeout,
-                    log,
+                    logger,
                     broken,
                     configuration.shop,
-                    link_mail(configuration, self._reactor, seams, log),
+                    link_mail(configuration, self._reactor, seams, logger),
                 )
             case "inventory":
                 from cartnet.calls.inventory import InventoryCalls
@@ -457,14 +457,20 @@ class Replicas:
                     seams,
                     self._passwords,
                     timeout,
-                    log,
+                    logger,
                     broken,
                     operator_password=configuration.operator_password,
                     first_password=PasswordFile(
                         configuration.operator_password_file, store.name
                     ),
                     beside=beside_inventory(
-                        configuration, self._reactor, seams, clients, store, log, broken
+                        configuration,
+                        self._reactor,
+                        seams,
+                        clients,
+                        store,
+                        logger,
+                        broken,
                     ),
                     receivers=configuration.receivers,
                 )

@@ -42,7 +42,7 @@ class Logins:
         self._passwords = passwords
         self._shard = shard
         self._failures = LoginFailures(answering.seams.clock)
-        self._log = logger
+        self._logger = logger
         self._ration = Ration(logger, answering.seams.clock)
 
     async def login(self, asked: Asked) -> object:
@@ -120,7 +120,7 @@ class Logins:
         is_right = right is not None
         (self._failures.succeeded if is_right else self._failures.failed)(attempt)
         if self._shard is None and (is_right or self._ration.admits()):
-            self._log.info(
+            self._logger.info(
                 "{call} as {user} from {address}: {outcome}",
                 call=asked.request.call,
                 user=attempt.username,

@@ -69,7 +69,7 @@ class WebSockets:
             no answer is answered with ``timeout``.
         """
         self.clock = seams.clock
-        self.log = logger
+        self.logger = logger
         self.answer_seconds_max = request_timeout + ANSWER_BACKSTOP_SECONDS
         self.unread_bytes = 0
         self.resource: IResource = _Resource(self)

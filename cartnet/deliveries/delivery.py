@@ -83,7 +83,7 @@ class Delivery:
         orders: OrderFeed,
         seams: Seams,
         request_timeout: float,
-        log: Logger,
+        logger: Logger,
         broken: Callable[[Failure], None],
         given_up: GivenUp,
     ) -> None:
@@ -93,7 +93,7 @@ class Delivery:
         self._clock = seams.clock
         self._random = seams.random
         self._request_timeout = request_timeout
-        self._log = log
+        self._logger = logger
         self._broken = broken
         self._given_up = given_up
         self._stopped = False
@@ -111,7 +111,7 @@ class Delivery:
                 await self._deliver()
             except Refused as refused:
                 # The shop's own trouble: nobody else's.
-                self._log.info(
+                self._logger.info(
                     "{receiver} waits: {why}",
                     receiver=self._receiver.name,
                     why=refused.message,
@@ -166,7 +166,7 @@ class Delivery:
             if isinstance(error, Undelivered):
                 raise
             # No receiver is to stop the shop.
-            self._log.failure("{receiver} broke", receiver=self._receiver.name)
+            self._logger.failure("{receiver} broke", receiver=self._receiver.name)
             raise Undelivered(described(error)) from None
 
     async def _fail(self, found: state.Receiver, why: str) -> state.Receiver:
@@ -176,7 +176,7 @@ class Delivery:
         stopped = int(now - since >= DELIVERY_GIVEN_UP_SECONDS)
         if (found.why, found.stopped) == (why, stopped):
             return found
-        self._log.warn(
+        self._logger.warn(
             "{receiver} {what}: {why}",
             receiver=found.name,
             what="is given up until it is resumed" if stopped else "does not take it",
@@ -208,7 +208,7 @@ class Delivery:
     def _failed(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
-        self._log.failure("the delivery to a receiver broke", failure)
+        self._logger.failure("the delivery to a receiver broke", failure)
         self._broken(failure)
 
 

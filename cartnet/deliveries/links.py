@@ -35,27 +35,29 @@ class LinkMail:
     """Mails links, while whoever has asked for one is answered already."""
 
     def __init__(
-        self, shop: Shop, mail: Mail, reactor: Any, seams: Seams, log: Logger
+        self, shop: Shop, mail: Mail, reactor: Any, seams: Seams, logger: Logger
     ) -> None:
         self._shop = shop
         self._seams = seams
-        self._log = log
+        self._logger = logger
         self._sender = MailReceiver(
-            "links", lambda _: None, mail, reactor, seams.clock, log
+            "links", lambda _: None, mail, reactor, seams.clock, logger
         )
         self._waiting = 0
 
     def __call__(self, address: str, username: str, link: str) -> None:
         """Have a link to a new password mailed, if that can be had soon."""
         if self._waiting >= RESET_MAILS_WAITING_MAX:
-            self._log.warn("a link to a new password is not sent: too many wait")
+            self._logger.warn("a link to a new password is not sent: too many wait")
             return
         self._waiting += 1
         at = int(self._seams.wall())
         message = new_password(self._shop, address, username, link, at)
         name = f"password.{self._seams.token_bytes(16).hex()}"
         sending = Deferred.fromCoroutine(self._send(message, name))
-        sending.addErrback(lambda failure: self._log.failure("a mail broke", failure))
+        sending.addErrback(
+            lambda failure: self._logger.failure("a mail broke", failure)
+        )
         sending.addBoth(self._sent)
 
     def _sent(self, _: object) -> None:
@@ -78,7 +80,9 @@ class LinkMail:
             except Undelivered as error:
                 why = str(error)
             if is_final or clock.seconds() + pause > deadline:
-                self._log.warn("a link to a new password is not sent: {why}", why=why)
+                self._logger.warn(
+                    "a link to a new password is not sent: {why}", why=why
+                )
                 return
             await deferLater(clock, pause)
             pause *= 2

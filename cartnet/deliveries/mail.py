@@ -64,14 +64,14 @@ class MailReceiver:
         mail: Mail,
         reactor: Any,
         clock: IReactorTime,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         self.name = name
         self._write = write
         self._mail = mail
         self._reactor = reactor
         self._clock = clock
-        self._log = log
+        self._logger = logger
         # Since when the server puts off the address of an event.
         self._put_off = ("", 0.0)
 
@@ -110,7 +110,7 @@ class MailReceiver:
         return code < 500 and now - self._put_off[1] < MAIL_PUT_OFF_SECONDS_MAX
 
     def _refuse(self, order: Order, why: str) -> None:
-        self._log.warn(
+        self._logger.warn(
             "{name}: the mail about order {order} is left out: {why}",
             name=self.name,
             order=order.number or order.id,

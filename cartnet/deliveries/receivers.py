@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 def receivers(
-    configuration: Configuration, reactor: Any, seams: Seams, log: Logger
+    configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
 ) -> list[Receiver]:
     """Make all that the configuration names."""
     found: list[Receiver] = [
@@ -35,15 +35,15 @@ def receivers(
     mail, shop = configuration.mail, configuration.shop
     if mail is not None:
         write = partial(to_shopper, shop)
-        found.append(MailReceiver(CUSTOMERS, write, mail, reactor, seams.clock, log))
+        found.append(MailReceiver(CUSTOMERS, write, mail, reactor, seams.clock, logger))
         if mail.owner is not None:
             write = partial(to_owner, shop, mail.owner)
-            found.append(MailReceiver(OWNER, write, mail, reactor, seams.clock, log))
+            found.append(MailReceiver(OWNER, write, mail, reactor, seams.clock, logger))
     return found
 
 
 def warning(
-    configuration: Configuration, reactor: Any, seams: Seams, log: Logger
+    configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
 ) -> GivenUp:
     """Return what writes to the owner of a receiver that is given up, and why.
 
@@ -56,11 +56,11 @@ def warning(
             return
         at = int(seams.wall())
         message = given_up(shop, mail.owner, receiver, why, at)
-        sender = MailReceiver(OWNER, lambda _: None, mail, reactor, seams.clock, log)
+        sender = MailReceiver(OWNER, lambda _: None, mail, reactor, seams.clock, logger)
         try:
             await sender.post(message, f"given-up.{at}")
         except (SMTPClientError, UnicodeError, Undelivered) as error:
-            log.warn(
+            logger.warn(
                 "the owner is not told that {receiver} is given up: {why}",
                 receiver=receiver,
                 why=described(error),

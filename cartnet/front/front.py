@@ -49,7 +49,7 @@ class Front:
         secrets: tuple[bytes, ...],
         request_timeout: float,
         supervise: Callable[[Supervise], Deferred[object]],
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param store: of the balancers' group.
@@ -59,7 +59,7 @@ class Front:
         """
         self.name = name
         self.failed: Deferred[Any] = Deferred()
-        self.gate = Gate(name, seams.clock, log)
+        self.gate = Gate(name, seams.clock, logger)
         self.secrets = secrets
         self._address = store.group.member(name).address
         self._store = store
@@ -67,7 +67,7 @@ class Front:
         self._opened = opened
         self._seams = seams
         self._supervise = supervise
-        self._log = log
+        self._logger = logger
         self._identity = Identity(
             cluster=cluster,
             group=store.group.name,
@@ -78,7 +78,7 @@ class Front:
         )
         self._began = seams.clock.seconds()
         self._port: IListeningPort | None = None
-        self._listener = Listener(self, seams, log, request_timeout, self.gate)
+        self._listener = Listener(self, seams, logger, request_timeout, self.gate)
 
     # --- life ------------------------------------------------------------------------
 
@@ -111,7 +111,7 @@ class Front:
             await drained
         await self._close_port()
         await self._listener.close()
-        self._log.info("stopped")
+        self._logger.info("stopped")
 
     def _close_port(self) -> Deferred[None]:
         port, self._port = self._port, None

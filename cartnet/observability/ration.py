@@ -14,8 +14,8 @@ if TYPE_CHECKING:
 class Ration:
     """What one port may log of strangers."""
 
-    def __init__(self, log: Logger, clock: IReactorTime) -> None:
-        self._log = log
+    def __init__(self, logger: Logger, clock: IReactorTime) -> None:
+        self._logger = logger
         self._clock = clock
         self._since = clock.seconds()
         self._count = 0
@@ -27,7 +27,7 @@ class Ration:
             self._since, self._count = now, 0
         self._count += 1
         if self._count == STRANGERS_LINES_PER_MINUTE_MAX + 1:
-            self._log.warn(
+            self._logger.warn(
                 "more than {count} lines in a minute about what has changed nothing:"
                 " the others are left out",
                 count=STRANGERS_LINES_PER_MINUTE_MAX,

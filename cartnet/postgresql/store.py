@@ -82,7 +82,7 @@ class DatabaseStore:
         seams: Seams,
         request_timeout: float,
         changed: Callable[[groups.Group], None],
-        log: Logger,
+        logger: Logger,
         terms: Terms,
     ) -> None:
         """
@@ -99,7 +99,7 @@ class DatabaseStore:
         self._clock = seams.clock
         self._request_timeout = request_timeout
         self._changed = changed
-        self._log = log
+        self._logger = logger
 
     @property
     def leader(self) -> str | None:
@@ -173,7 +173,7 @@ class DatabaseStore:
                 raise
             except Error as error:
                 # Its disk is full, say, or somebody has cancelled the query.
-                self._log.warn("the database says: {error}", error=error)
+                self._logger.warn("the database says: {error}", error=error)
                 if unknown:
                     raise _unknown() from None
                 raise Refused(
@@ -226,7 +226,7 @@ class DatabaseStore:
                 raise Refused(
                     "unavailable", "another transaction is in the way: try again"
                 ) from None
-        self._log.warn("others are always quicker: {error}", error=last)
+        self._logger.warn("others are always quicker: {error}", error=last)
         raise Refused("overloaded", "others are always quicker here: try again")
 
     async def _forget(self, connection: Connection) -> None:

@@ -407,15 +407,15 @@ class Conversation(Protocol):
             self._serve(serving)
             serving.take(line)
             return
-        host = self._listener.host
+        responder = self._listener.responder
         self.supervises = is_supervisors_hello(line)
         self._hello_since = self._listener.clock.seconds()
         self._handshake = Handshake(
             "listener",
-            host.identity,
+            responder.identity,
             self._listener.token_bytes(CHALLENGE_BYTES).hex(),
-            host.secrets,
-            host.unwelcome,
+            responder.secrets,
+            responder.unwelcome,
         )
         self._take = self._shake
         self._shake(line)
@@ -477,7 +477,7 @@ class Conversation(Protocol):
         except BadMessage as error:
             self.turn_away(f"a bad message: {error}")
             return
-        self._listener.host.peer_message(self.peer, message)
+        self._listener.responder.peer_message(self.peer, message)
 
     def turn_away(self, reason: str) -> None:
         """Say why in one line, then close: framing or trust is lost."""

@@ -99,7 +99,7 @@ class Driver:
         surroundings: Surroundings,
         request_timeout: float,
         log_kept: int,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param request_timeout: how long, in seconds, a proposal or read may wait.
@@ -112,7 +112,7 @@ class Driver:
         self._inbox: deque[tuple[str, PeerMessage]] = deque()
         self._proposals = Proposals(clock, request_timeout)
         self._reads = Reads(clock, request_timeout, storage.glance)
-        self._snapshots = Snapshots(raft, storage, self.tell, self._fail, log)
+        self._snapshots = Snapshots(raft, storage, self.tell, self._fail, logger)
         self._log_kept = log_kept
         self._drain_soon: IDelayedCall | None = None
         self._may_serve = False

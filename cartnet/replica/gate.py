@@ -54,7 +54,7 @@ class Gate:
     :ivar shut: it is paused or isolated.
     """
 
-    def __init__(self, name: str, clock: IReactorTime, log: Logger) -> None:
+    def __init__(self, name: str, clock: IReactorTime, logger: Logger) -> None:
         """
         :param clock: the process's own, which does not pass the gate.
         """
@@ -64,7 +64,7 @@ class Gate:
         self.shut = False
         self._name = name
         self._clock = clock
-        self._log = log
+        self._logger = logger
         self._waiting: deque[tuple[Callable[..., Any], tuple[Any, ...]]] = deque()
         self._going_on: IDelayedCall | None = None
         self._expiring: dict[Fault, IDelayedCall] = {}
@@ -151,12 +151,12 @@ class Gate:
             self._going_on.cancel()
             self._going_on = None
         self.frozen = self.paused = self.shut = True
-        self._log.warn("is paused, on purpose")
+        self._logger.warn("is paused, on purpose")
         self._expire_later("pause", self._resume)
 
     def _resume(self, how: str) -> None:
         self._stop_expiring("pause")
-        self._log.warn(how)
+        self._logger.warn(how)
         # As after SIGCONT: timers that are due come before what lies in the sockets.
         self._rearm()
         self._going_on = self._clock.callLater(0, self._go_on)
@@ -175,20 +175,20 @@ class Gate:
             try:
                 act(*args)
             except Exception:
-                self._log.failure("what waited for this replica has failed")
+                self._logger.failure("what waited for this replica has failed")
         self.paused = False
         self.shut = self.isolated
 
     def _isolate(self) -> None:
         self.isolated = self.shut = True
-        self._log.warn("is isolated, on purpose")
+        self._logger.warn("is isolated, on purpose")
         self._expire_later("isolate", self._heal)
 
     def _heal(self, how: str) -> None:
         self._stop_expiring("isolate")
         self.isolated = False
         self.shut = self.paused
-        self._log.warn(how)
+        self._logger.warn(how)
         for mend in self._on_heal:
             self.enter(mend)
 

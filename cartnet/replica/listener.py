@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from cartnet.wire.requests import Request
 
 
-class Host(Protocol):
+class Responder(Protocol):
     """What a listener asks of its replica."""
 
     @property
@@ -95,15 +95,15 @@ class Listener:
     """All connections to one replica's port.
 
     :ivar factory: what the port's endpoint is given.
-    :ivar in_flight: requests that the host was given and is not done with.
+    :ivar in_flight: requests that the responder was given and is not done with.
     :ivar draining: no new requests are taken from outside the cluster.
     """
 
     def __init__(
         self,
-        host: Host,
+        responder: Responder,
         seams: Seams,
-        log: Logger,
+        logger: Logger,
         request_timeout: float,
         gate: Gate | None = None,
     ) -> None:
@@ -112,14 +112,14 @@ class Listener:
             no answer is answered with ``timeout``.
         :param gate: the replica's; without one nothing holds it.
         """
-        self.gate = gate if gate is not None else Gate("", seams.clock, log)
+        self.gate = gate if gate is not None else Gate("", seams.clock, logger)
         self.gate.on_heal(self._mend)
-        self.host = host
+        self.responder = responder
         self.clock = seams.clock
         self.token_bytes = seams.token_bytes
         self.edge = seams.edge
         self._crowded = seams.crowded
-        self.log = log
+        self.logger = logger
         self.answer_seconds_max = request_timeout + ANSWER_BACKSTOP_SECONDS
         self.outbox = Outbox()
         self.in_flight = 0
@@ -127,7 +127,7 @@ class Listener:
         # In the order they came, which is that in which they are ended.
         self._connections: dict[Conversation, str] = {}
         self._peers: dict[str, Conversation] = {}
-        self._refusals = Refusals(log, seams.clock)
+        self._refusals = Refusals(logger, seams.clock)
         self._aborted = False
         self._per_address: dict[str, int] = {}
         self._unfinished: Counter[str] = Counter()
@@ -150,9 +150,9 @@ class Listener:
         return None
 
     def begin(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Give a request to the host: it is in flight until it is answered."""
+        """Give a request to the responder: it is in flight until it is answered."""
         self.in_flight += 1
-        return self.host.call(request, caller)
+        return self.responder.call(request, caller)
 
     def admit(self, address: IAddress) -> Conversation | None:
         """Make the protocol of a new connection, unless there are too many."""
@@ -222,14 +222,14 @@ class Listener:
         if former is not None:
             former.abort()
         self._refusals.forget(identity.replica)
-        self.host.peer_connected(identity)
+        self.responder.peer_connected(identity)
 
     def refused(self, who: str, reason: str) -> None:
         """Log that ``who`` was turned away, unless that was the last word of it."""
         self._refusals.note(who, reason)
 
     def answered(self) -> None:
-        """The host is done with a request, whoever still waits for the answer."""
+        """The responder is done with a request, whoever still waits for the answer."""
         self.in_flight -= 1
         if self._drained and not self.in_flight:
             drained, self._drained = self._drained, []

@@ -37,7 +37,7 @@ class LogTime:
         members: int,
         clock: Stopwatch,
         wall: Callable[[], float],
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param members: of the group, this one included.
@@ -45,7 +45,7 @@ class LogTime:
         self._majority = majority(members)
         self._clock = clock
         self._wall = wall
-        self._log = log
+        self._logger = logger
         self._own = self._latest = self._offset = wall() - clock.seconds()
         self._offsets: dict[str, float] = {}
         self._agreed = False
@@ -102,7 +102,7 @@ class LogTime:
         strays = self._wall() - self._clock.seconds() - self._offset
         stray = abs(strays) > STRAY_SECONDS_MAX
         if stray and not self._stray:
-            self._log.warn(
+            self._logger.warn(
                 "this machine's clock is {seconds} s {where} {than}, and is not"
                 " believed",
                 seconds=round(abs(strays)),

@@ -47,7 +47,7 @@ class Meeting:
         formation: Formation,
         upgrading: Upgrading,
         identity: Identity,
-        log: Logger,
+        logger: Logger,
         failed: Callable[[Failure], None],
     ) -> None:
         """
@@ -60,13 +60,13 @@ class Meeting:
         self._formation = formation
         self._upgrading = upgrading
         self._identity = identity
-        self._log = log
+        self._logger = logger
         self._failed = failed
         self._ticks_unfounded = 0
         self._files_told: dict[str, str] = {}
         self._missing = ""
         self._admitting: set[str] = set()
-        self._peers = Peers(self, membership.group, membership.name, seams, log)
+        self._peers = Peers(self, membership.group, membership.name, seams, logger)
 
     # --- life -----------------------------------------------------------------------
 
@@ -154,7 +154,7 @@ class Meeting:
     def peer_absent(self, name: str) -> None:
         """A member closed its connection and does not lead where it listened."""
         if self._driver.raft.leader == name:
-            self._log.info("the leader {name} has crashed", name=name)
+            self._logger.info("the leader {name} has crashed", name=name)
         self._driver.tell(lambda raft: raft.leader_crashed(name))
 
     def peer_message(self, sender: str, message: PeerMessage) -> None:
@@ -209,7 +209,9 @@ class Meeting:
         missing = self._formation.missing
         if missing != self._missing:
             self._missing = missing
-            self._log.info("the group has not formed yet: {missing}", missing=missing)
+            self._logger.info(
+                "the group has not formed yet: {missing}", missing=missing
+            )
 
     def _tell_whom_it_met(self) -> None:
         """Say hello again at once when all have answered: the others wait for that."""
@@ -232,10 +234,10 @@ class Meeting:
             return
         self._formation.kept(self._formation.founders)
         if self._formation.admitted:
-            self._log.info("the group has formed: all its members have met")
+            self._logger.info("the group has formed: all its members have met")
             self._driver.tell(lambda raft: raft.admit())
         else:
-            self._log.warn(
+            self._logger.warn(
                 "this file is new in an old group: it does not vote or count until the"
                 " others have brought it up to date and admitted it"
             )
@@ -261,7 +263,7 @@ class Meeting:
             file_id = self._formation.new_file(name)
             if file_id is None or not driver.raft.has_caught_up(name):
                 continue
-            self._log.info("{name} has caught up: admitting its new file", name=name)
+            self._logger.info("{name} has caught up: admitting its new file", name=name)
             self._admitting.add(name)
             admission = msgspec.json.encode(Admission(name, file_id))
             admitted = maybeDeferred(driver.propose, msgspec.Raw(admission))
@@ -276,7 +278,7 @@ class Meeting:
         """A member's new file counts from now on."""
         formation = self._formation
         formation.kept({**formation.founders, admitted.name: admitted.file_id})
-        self._log.info("the new file of {name} is admitted", name=admitted.name)
+        self._logger.info("the new file of {name} is admitted", name=admitted.name)
         self._recount()
         if admitted.name == self._membership.name and formation.admitted:
             self._driver.tell(lambda raft: raft.admit(admitted.term))
@@ -284,7 +286,7 @@ class Meeting:
     def installed(self, last_index: int, founders: dict[str, str]) -> None:
         """A snapshot was installed; ``founders`` came with it."""
         formation = self._formation
-        self._log.info("installed a snapshot at {index}", index=last_index)
+        self._logger.info("installed a snapshot at {index}", index=last_index)
         if founders:
             was_admitted = formation.admitted
             formation.kept(founders)

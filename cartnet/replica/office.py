@@ -22,13 +22,17 @@ class Office:
     """The office of a group's leader, as one member sees it."""
 
     def __init__(
-        self, membership: Membership, driver: Driver, clock: IReactorTime, log: Logger
+        self,
+        membership: Membership,
+        driver: Driver,
+        clock: IReactorTime,
+        logger: Logger,
     ) -> None:
         self._name = membership.name
         self._group = membership.group
         self._driver = driver
         self._clock = clock
-        self._log = log
+        self._logger = logger
         self._lost: Deferred[None] | None = None
 
     def not_leader(self) -> Refused:
@@ -52,7 +56,7 @@ class Office:
             raise self.not_leader()
         if target not in raft.connected:
             raise Refused("unavailable", f"{self._name} has no connection to {target}")
-        self._log.info("hands over to {target}, as it was told to", target=target)
+        self._logger.info("hands over to {target}, as it was told to", target=target)
         self._driver.tell(lambda raft: raft.hand_over(target))
 
     async def leave(self) -> None:

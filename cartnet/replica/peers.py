@@ -61,10 +61,10 @@ class Peers:
     """One connection to each other member, made again whenever it is lost."""
 
     def __init__(
-        self, events: PeerEvents, group: Group, name: str, seams: Seams, log: Logger
+        self, events: PeerEvents, group: Group, name: str, seams: Seams, logger: Logger
     ) -> None:
         self._peers = {
-            member.name: _Peer(member, events, seams, log)
+            member.name: _Peer(member, events, seams, logger)
             for member in group.members
             if member.name != name
         }
@@ -125,13 +125,13 @@ class _Peer:
     """The connection to one member, and the attempts to make it."""
 
     def __init__(
-        self, member: Member, events: PeerEvents, seams: Seams, log: Logger
+        self, member: Member, events: PeerEvents, seams: Seams, logger: Logger
     ) -> None:
         self.connection: Connection | None = None
         self._member = member
         self._events = events
         self._seams = seams
-        self._log = log
+        self._logger = logger
         self._dialling: Deferred[Connection] | None = None
         self._handshake: Handshake | None = None
         self._again: IDelayedCall | None = None
@@ -187,14 +187,14 @@ class _Peer:
         self._refusal = None
         self.connection = connection
         just_lost, self._just_lost = self._just_lost, False
-        self._log.info("connected to {name}", name=self._member.name)
+        self._logger.info("connected to {name}", name=self._member.name)
         if just_lost and not connection.peer.leads:
             self._events.peer_absent(self._member.name)
         self._events.peer_up(self._member.name, connection.peer)
 
     def _lost(self) -> None:
         self.connection = None
-        self._log.info("lost the connection to {name}", name=self._member.name)
+        self._logger.info("lost the connection to {name}", name=self._member.name)
         self._events.peer_lost(self._member.name)
         # An attempt at once tells a crash from a cut connection.
         self._just_lost = True
@@ -207,10 +207,10 @@ class _Peer:
         just_lost, self._just_lost = self._just_lost, False
         if failure.check(NotYet):
             # It dials, too, once it is ready, which ends the wait for it.
-            self._note_refusal(str(failure.value), self._log.info)
+            self._note_refusal(str(failure.value), self._logger.info)
         elif failure.check(HelloRefused):
             self._seconds = RECONNECT_SECONDS_MAX
-            self._note_refusal(str(failure.value), self._log.warn)
+            self._note_refusal(str(failure.value), self._logger.warn)
         met = self._handshake.peer if self._handshake is not None else None
         leads = met is not None and met.leads
         if just_lost and not leads and failure.check(*_ABSENT):

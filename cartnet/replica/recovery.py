@@ -52,7 +52,7 @@ def recover(
     identity: Identity,
     connections: Callable[[], int],
     recounts: DeferredLock,
-    log: Logger,
+    logger: Logger,
 ) -> Parts:
     """Put the parts together; nothing happens before they are started.
 
@@ -67,7 +67,7 @@ def recover(
         surroundings,
         membership.request_timeout,
         membership.log_kept,
-        log,
+        logger,
     )
     formation = Formation(
         membership.name,
@@ -81,7 +81,7 @@ def recover(
         driver,
         formation,
         recovered.version,
-        log,
+        logger,
         surroundings.failed_by,
     )
     meeting = Meeting(
@@ -97,10 +97,10 @@ def recover(
             starts=recovered.starts,
             group_id=recovered.group_id,
         ),
-        log,
+        logger,
         surroundings.failed_by,
     )
-    office = Office(membership, driver, seams.clock, log)
+    office = Office(membership, driver, seams.clock, logger)
     report = Report(
         membership,
         driver,
@@ -109,7 +109,7 @@ def recover(
         storage.file_bytes,
         connections,
         seams.clock,
-        log,
+        logger,
     )
     order = membership.group.preference
     turns = Turns(order.index(membership.name), len(order), seams.wall)
@@ -120,7 +120,7 @@ def recover(
         turns,
         seams.clock,
         surroundings.failed_by,
-        log,
+        logger,
     )
     return Parts(driver, meeting, upgrading, office, report, scrubber)
 

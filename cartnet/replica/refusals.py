@@ -18,15 +18,15 @@ if TYPE_CHECKING:
 class Refusals:
     """Remembers the last reason for each who was turned away."""
 
-    def __init__(self, log: Logger, clock: IReactorTime) -> None:
-        self._log = log
-        self._ration = Ration(log, clock)
+    def __init__(self, logger: Logger, clock: IReactorTime) -> None:
+        self._logger = logger
+        self._ration = Ration(logger, clock)
         self._reasons: dict[str, str] = {}
 
     def note(self, who: str, reason: str) -> None:
         """Log that ``who`` was turned away, unless that was the last word of it."""
         if self.is_news(who, reason):
-            self._log.warn(
+            self._logger.warn(
                 "turned {who} away: {reason}",
                 who=one_line(who),
                 reason=one_line(reason),

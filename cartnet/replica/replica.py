@@ -92,7 +92,7 @@ class Replica:
         make_calls: MakeCalls,
         supervise: Callable[[Supervise], Deferred[object]],
         recounts: DeferredLock,
-        log: Logger,
+        logger: Logger,
         clients: tuple[GroupClient, ...] = (),
         started: Callable[[], None] | None = None,
         gate: Gate | None = None,
@@ -112,18 +112,18 @@ class Replica:
         self.failed: Deferred[Any] = Deferred()
         self.begins_anew = self.tries_again = self.file_is_lost = False
         self.waits: str | None = None
-        self.gate = gate if gate is not None else Gate(self.name, seams.clock, log)
+        self.gate = gate if gate is not None else Gate(self.name, seams.clock, logger)
         self._seams = seams
         self._storage = storage
         self._copies = Copies(storage, seams.clock)
         self._supervise = supervise
         self._recounts = recounts
-        self._log = log
+        self._logger = logger
         self._clients = clients
         self._started = started
         self._identity = membership.identity(seams.token_bytes(8).hex())
         members = len(membership.group.members)
-        self._log_time = LogTime(members, seams.uptime, seams.wall, log)
+        self._log_time = LogTime(members, seams.uptime, seams.wall, logger)
         self._port: IListeningPort | None = None
         self._parts: Parts | None = None
         self._ended = False
@@ -131,7 +131,7 @@ class Replica:
         self._ticker = Ticker(seams.clock, TICK_SECONDS, self._tick, self.failed_by)
         self._calls = make_calls(self, self.failed_by)
         self._listener = Listener(
-            self, seams, log, membership.request_timeout, self.gate
+            self, seams, logger, membership.request_timeout, self.gate
         )
 
     # --- life -----------------------------------------------------------------------
@@ -197,9 +197,9 @@ class Replica:
             self._identity,
             lambda: self._listener.connections,
             self._recounts,
-            self._log,
+            self._logger,
         )
-        self._log.info(
+        self._logger.info(
             "recovered: log {first}..{last}, applied {applied}",
             first=recovered.base_index + 1,
             last=recovered.last_index,
@@ -233,13 +233,13 @@ class Replica:
         try:
             aside = self._storage.set_aside()
         except OSError as error:
-            self._log.error(
+            self._logger.error(
                 "the database could not be moved away ({why}): do so before this"
                 " replica is started",
                 why=error.strerror,
             )
         else:
-            self._log.warn("the database was moved to {path}", path=str(aside))
+            self._logger.warn("the database was moved to {path}", path=str(aside))
 
     def drain(self) -> Deferred[None]:
         """Take no new requests; fire when those in hand have their answers."""
@@ -265,7 +265,7 @@ class Replica:
         if self._parts is not None:
             self._parts.meeting.close()
         await self._storage.close()
-        self._log.info("stopped")
+        self._logger.info("stopped")
 
     def _end(self) -> None:
         self._ended = True
@@ -388,7 +388,9 @@ class Replica:
             return
         if self._storage.unchecked and is_unexplained(reason):
             # Damaged rows may have broken it, and would again at each start.
-            self._log.error("the tables are checked, after {why!r}", why=reason.value)
+            self._logger.error(
+                "the tables are checked, after {why!r}", why=reason.value
+            )
             self._fall_silent()
             explain(reason, self._storage.examine(), self._fail)
         else:
@@ -397,27 +399,27 @@ class Replica:
     def _fail(self, reason: Failure) -> None:
         if condemns_file(reason):
             self.begins_anew = self.file_is_lost = True
-            self._log.error("this replica begins anew: {why}", why=reason.value)
+            self._logger.error("this replica begins anew: {why}", why=reason.value)
         elif reason.check(SyncFailed):
             self.file_is_lost = True
-            self._log.error(
+            self._logger.error(
                 "this replica stops: {why}; nobody knows what is on its disk, so that"
                 " its file is lost; start it once the disk is mended",
                 why=reason.value,
             )
         elif is_disk_trouble(reason):
             self.tries_again = True
-            self._log.error(
+            self._logger.error(
                 "this replica stops: its disk says {why}; it opens its file again by"
                 " itself",
                 why=reason.value,
             )
         else:
-            self._log.failure("this replica stops: {why}", reason, why=reason.value)
+            self._logger.failure("this replica stops: {why}", reason, why=reason.value)
         self._end()
         self.failed.callback(reason)
 
-    # --- what the listener asks (listener.Host) --------------------------------------
+    # --- what the listener asks (listener.Responder) ---------------------------------
 
     @property
     def secrets(self) -> tuple[bytes, ...]:

@@ -54,7 +54,7 @@ class Report:
         file_bytes: Callable[[], int],
         connections: Callable[[], int],
         clock: IReactorTime,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param file_bytes: asks the file system how large the database is.
@@ -69,7 +69,7 @@ class Report:
         self._connections = connections
         self._clock = clock
         self._began = clock.seconds()
-        self._log = log
+        self._logger = logger
         self._behind: set[str] = set()
         self._differing: frozenset[str] = frozenset()
         self._ticks_stopped = 0
@@ -144,11 +144,11 @@ class Report:
         """The term, this replica's role or the leader that it knows has changed."""
         match self._raft.role:
             case PreCandidate():
-                self._log.info("hears no leader and asks whether it could win")
+                self._logger.info("hears no leader and asks whether it could win")
             case Candidate():
-                self._log.info("stands for election")
+                self._logger.info("stands for election")
             case Follower(leader=str(leader)):
-                self._log.info("follows {leader}", leader=leader)
+                self._logger.info("follows {leader}", leader=leader)
             case _:
                 pass  # A leader says so once it may serve.
         self._behind.clear()
@@ -156,20 +156,20 @@ class Report:
     def may_serve(self, may: bool) -> None:
         """This replica leads and has applied an entry of its term, or no longer."""
         if may:
-            self._log.info("leads")
+            self._logger.info("leads")
         elif not self._raft.leads:
             leader = self._raft.leader
             where = f"{leader} leads" if leader else "nobody is known to lead yet"
-            self._log.info("leads no longer; {where}", where=where)
+            self._logger.info("leads no longer; {where}", where=where)
 
     def disputed(self, dispute: Dispute | None) -> None:
         """Nobody knows whose tables are right, or a majority does again (S4)."""
         differing = frozenset(dispute.digests) if dispute is not None else frozenset()
         if dispute is None:
-            self._log.info("a majority has equal tables again: the group goes on")
+            self._logger.info("a majority has equal tables again: the group goes on")
         elif not differing <= self._differing:
             # Once: a new term finds the same again.
-            self._log.error(
+            self._logger.error(
                 "the group has stopped: {why}; the return of a replica that is away may"
                 " decide it, otherwise {see}",
                 why=_described(dispute),
@@ -184,7 +184,7 @@ class Report:
         self._ticks_stopped = before + ticks if stopped is not None else 0
         # Not at once: founders that were heard of last may be news by a moment.
         if before < _STOPPED_TICKS <= self._ticks_stopped:
-            self._log.error(
+            self._logger.error(
                 "the group has stopped: {why}; {see}", why=stopped, see=_SEE
             )
 
@@ -196,10 +196,12 @@ class Report:
     def _note_lag(self, lag: Lag) -> None:
         if lag.name not in self._behind and lag.lag >= LAG_NOTED_ENTRIES:
             self._behind.add(lag.name)
-            self._log.info("{name} is {lag} entries behind", name=lag.name, lag=lag.lag)
+            self._logger.info(
+                "{name} is {lag} entries behind", name=lag.name, lag=lag.lag
+            )
         elif lag.name in self._behind and lag.lag < LAG_NOTED_ENTRIES // 2:
             self._behind.discard(lag.name)
-            self._log.info("{name} has caught up", name=lag.name)
+            self._logger.info("{name} has caught up", name=lag.name)
 
 
 def _described(dispute: Dispute) -> str:

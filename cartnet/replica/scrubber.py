@@ -122,7 +122,7 @@ class Scrubber:
         turns: Turns,
         clock: IReactorTime,
         failed: Callable[[Failure], None],
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param recount: holds the tables, as the disk has them, against their digest.
@@ -137,7 +137,7 @@ class Scrubber:
         self._turns = turns
         self._next: IDelayedCall | None = None
         self._failed = failed
-        self._log = log
+        self._logger = logger
         self._marking = LoopingCall(self._mark)
         self._marking.clock = clock
         self._marked_index = 0
@@ -147,7 +147,9 @@ class Scrubber:
         if self._driver.raft.preference.checked:
             self._recount_after(RECOUNT_SECONDS)
         else:
-            self._log.info("the tables are large: they are checked in the background")
+            self._logger.info(
+                "the tables are large: they are checked in the background"
+            )
             self._recount_after(self._turns.first_seconds)
         self._marking.start(MARKER_SECONDS, now=False).addErrback(self._failed)
 
@@ -195,7 +197,7 @@ class Scrubber:
         if is_damage(reason.value):
             self._failed(reason)
         elif self._next is not None:
-            self._log.warn(
+            self._logger.warn(
                 "the tables cannot be recounted now, but later: {why}", why=reason.value
             )
 
@@ -205,7 +207,7 @@ class Scrubber:
             self._failed(Failure(Outdated(comparison.difference)))
         elif not preference.checked:
             preference.checked = True
-            self._log.info("the tables are checked, and sound")
+            self._logger.info("the tables are checked, and sound")
 
     def _mark(self) -> None:
         """Add an entry at which digests are compared, where there was traffic."""

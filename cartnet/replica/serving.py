@@ -71,7 +71,7 @@ class Service(Protocol):
     def clock(self) -> IReactorTime: ...
 
     @property
-    def log(self) -> Logger: ...
+    def logger(self) -> Logger: ...
 
     @property
     def answer_seconds_max(self) -> float: ...
@@ -295,7 +295,7 @@ class Serving:
         """What is no refusal stays between us and the log."""
         if isinstance(failure.value, Refused):
             return failure.value.told_to(self._speaks)
-        self._service.log.failure("the call {call} broke", failure, call=shown(call))
+        self._service.logger.failure("the call {call} broke", failure, call=shown(call))
         return Refused("internal", "something broke; the log here says what")
 
     def _succeed(self, value: Any, in_hand: _InHand) -> None:

@@ -68,7 +68,7 @@ class Snapshots:
         storage: Storage,
         tell: Callable[[Callable[[Raft], None]], None],
         failed: Callable[[Failure], None],
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """
         :param tell: runs something on the Raft in the driver's turn.
@@ -78,7 +78,7 @@ class Snapshots:
         self._storage = storage
         self._tell = tell
         self._failed = failed
-        self._log = log
+        self._logger = logger
         self._wanted: list[str] = []
         self._copying = False
         self._sending: dict[str, _Sending] = {}
@@ -159,7 +159,7 @@ class Snapshots:
         if is_damage(reason.value):
             self._failed(reason)
         elif not self._stopped:
-            self._log.warn(
+            self._logger.warn(
                 "the tables cannot be copied for {voter} now, but later: {why}",
                 voter=voter,
                 why=reason.value,
@@ -283,7 +283,7 @@ class Snapshots:
                 return
             # The leader hears nothing: it sends the last part again, which may be all
             # there is, and a new copy of its tables once its patience has ended.
-            self._log.warn(
+            self._logger.warn(
                 "the snapshot of {leader} at {index} was dropped: its rows differ from"
                 " their digest, so the tables of {leader} may be damaged",
                 leader=taking.leader,

@@ -43,7 +43,7 @@ class Upgrading:
         driver: Driver,
         formation: Formation,
         version: int,
-        log: Logger,
+        logger: Logger,
         failed: Callable[[Failure], None],
     ) -> None:
         """
@@ -54,7 +54,7 @@ class Upgrading:
         self._membership = membership
         self._driver = driver
         self._formation = formation
-        self._log = log
+        self._logger = logger
         self._failed = failed
         self._proposed = 0
         self._awaited: dict[str, str] = {}
@@ -66,7 +66,7 @@ class Upgrading:
         awaited = self.awaited
         if awaited and awaited != self._awaited:
             self._awaited = awaited
-            self._log.info(
+            self._logger.info(
                 "the group speaks version {version}; for version {next} it waits for"
                 " {members}",
                 version=self.version,
@@ -111,7 +111,7 @@ class Upgrading:
         """The tables have a version, by an entry of the log or by a snapshot."""
         if version > self.version:
             self.version = version
-            self._log.info("the group speaks version {version} now", version=version)
+            self._logger.info("the group speaks version {version} now", version=version)
 
     def too_old(self, identity: Identity) -> str | None:
         """Why a member's release cannot take part any more, None where it can."""

@@ -46,12 +46,12 @@ class Child(ProcessProtocol):
     :ivar expected: its end has been asked for.
     """
 
-    def __init__(self, name: str, log: Logger) -> None:
+    def __init__(self, name: str, logger: Logger) -> None:
         self.name = name
         self.started: Deferred[None] = Deferred()
         self.ended: Deferred[None] = Deferred()
         self.expected = False
-        self._log = log
+        self._logger = logger
         self._has_started = False
         self._unfinished: dict[int, bytes] = {}
         self._last_lines: deque[str] = deque(maxlen=1)
@@ -70,7 +70,7 @@ class Child(ProcessProtocol):
         try:
             self._process.signalProcess(number)
         except ProcessExitedAlready:
-            self._log.debug("{name} has ended already", name=self.name)
+            self._logger.debug("{name} has ended already", name=self.name)
 
     @override
     def childDataReceived(self, childFD: int, data: bytes) -> None:
@@ -91,7 +91,7 @@ class Child(ProcessProtocol):
         text = line.decode("utf-8", "replace")[:CHILD_LINE_CHARACTERS_MAX].strip()
         if text:
             self._last_lines.append(text)
-            self._log.info("{name}: {text}", name=self.name, text=text)
+            self._logger.info("{name}: {text}", name=self.name, text=text)
 
     @override
     def processEnded(self, reason: Failure) -> None:
@@ -100,7 +100,7 @@ class Child(ProcessProtocol):
                 self._has_printed(rest)
         how = reason.getErrorMessage()
         if not self.expected:
-            self._log.error("{name} ended by itself: {how}", name=self.name, how=how)
+            self._logger.error("{name} ended by itself: {how}", name=self.name, how=how)
         # First of all: who hears that it did not start finds its place free.
         self.ended.callback(None)
         if not self._has_started:
@@ -138,7 +138,7 @@ class ChildProcesses:
         names: Sequence[str],
         command: Callable[[str], Sequence[str]],
         read_log: ReadLog,
-        log: Logger,
+        logger: Logger,
     ) -> None:
         """Run ``names``, all of them dead at first.
 
@@ -151,7 +151,7 @@ class ChildProcesses:
         self._topology = topology
         self._command = command
         self._read_log = read_log
-        self._log = log
+        self._logger = logger
         self._stopping = False
         self._places = {name: _Place(None, succeed(None)) for name in names}
 
@@ -237,7 +237,7 @@ class ChildProcesses:
                     late.cancel()
         finally:
             place.starting = False
-        self._log.info("{name} is started", name=name)
+        self._logger.info("{name} is started", name=name)
 
     def restart(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._restart(name))
@@ -271,7 +271,7 @@ class ChildProcesses:
     def _spawn(self, name: str, place: _Place) -> Child:
         if self._stopping:
             raise Refused("unavailable", "this process is stopping")
-        child = Child(name, self._log)
+        child = Child(name, self._logger)
         arguments = list(self._command(name))
         self._processes.spawnProcess(
             child,
@@ -291,11 +291,11 @@ class ChildProcesses:
         return child
 
     def _start_is_late(self, child: Child) -> None:
-        self._log.error("{name} does not start: it is killed", name=child.name)
+        self._logger.error("{name} does not start: it is killed", name=child.name)
         child.end()
 
     async def _end(self, place: _Place) -> None:
         assert place.child is not None
-        self._log.info("{name} is killed", name=place.child.name)
+        self._logger.info("{name} is killed", name=place.child.name)
         place.child.end()
         await observe(place.ended)

@@ -81,7 +81,7 @@ class InProcess:
         names: Sequence[str],
         make: Callable[[str], HostedReplica],
         read_log: ReadLog,
-        log: Logger,
+        logger: Logger,
         emptied: Callable[[str | None], None] | None = None,
         *,
         chaos: bool = False,
@@ -97,7 +97,7 @@ class InProcess:
         self._topology = topology
         self._make = make
         self._read_log = read_log
-        self._log = log
+        self._logger = logger
         self._emptied = emptied
         self.chaos = chaos
         self._stopping = False
@@ -172,7 +172,7 @@ class InProcess:
             seconds = max(0, deadline - self._clock.seconds())
             await waited.addTimeout(seconds, self._clock)
         except Exception:
-            self._log.failure("{name} did not stop in order", name=name)
+            self._logger.failure("{name} did not stop in order", name=name)
             if replica is not None:
                 maybeDeferred(replica.crash).addErrback(self._unexpected)
 
@@ -194,7 +194,7 @@ class InProcess:
 
     async def _kill(self, name: str) -> None:
         place = self._alive(name)
-        self._log.info("{name} is killed", name=name)
+        self._logger.info("{name} is killed", name=name)
         self._crash(place)
         self._tell_if_emptied()
         await observe(place.ended)
@@ -233,12 +233,12 @@ class InProcess:
             if place.replica is replica:
                 if replica is not None:
                     self._crash(place)
-                self._log.error("{name} did not start: {why}", name=name, why=error)
+                self._logger.error("{name} did not start: {why}", name=name, why=error)
                 self._tell_if_emptied(f"{name} did not start: {error}")
             if isinstance(error, Refused):
                 raise
             raise Refused("unavailable", f"{name} did not start: {error}") from error
-        self._log.info("{name} is started", name=name)
+        self._logger.info("{name} is started", name=name)
 
     def restart(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._restart(name))
@@ -247,7 +247,7 @@ class InProcess:
         require_hosted(name, self.names)
         place = self._places[name]
         if place.replica is not None:
-            self._log.info("{name} is killed, to be restarted", name=name)
+            self._logger.info("{name} is killed, to be restarted", name=name)
             self._crash(place)
         await self._start(name)
 
@@ -327,7 +327,7 @@ class InProcess:
             try:
                 await act()
             except Refused as refused:
-                self._log.info("{message}", message=refused.message)
+                self._logger.info("{message}", message=refused.message)
 
         def due() -> None:
             Deferred.fromCoroutine(acted()).addErrback(self._unexpected)
@@ -350,7 +350,7 @@ class InProcess:
                 broken = isinstance(reason, Failure)
                 why = reason.getErrorMessage() if broken else reason
                 stopped = f"{name} stopped itself: {why}"
-                self._log.error("{stopped}", stopped=stopped)
+                self._logger.error("{stopped}", stopped=stopped)
                 self._crash(place, stopped)
                 if replica.begins_anew:
                     self.start(name).addErrback(self._unexpected)
@@ -411,7 +411,7 @@ class InProcess:
             place.started.errback(Failure(Refused("unavailable", why)))
 
     def _unexpected(self, failure: Failure) -> None:
-        self._log.failure("a replica did not end as it should", failure)
+        self._logger.failure("a replica did not end as it should", failure)
 
     def _tell_if_emptied(self, why: str | None = None) -> None:
         living = any(place.replica is not None for place in self._places.values())

@@ -21,7 +21,7 @@ DAY_SECONDS: Final = 86_400
 
 
 def daily_look(
-    tls: Tls, names: Sequence[str], seams: Seams, log: Logger
+    tls: Tls, names: Sequence[str], seams: Seams, logger: Logger
 ) -> TimerService:
     """Make the service that warns each day of certificates that end soon."""
 
@@ -30,7 +30,7 @@ def daily_look(
             try:
                 ends_at = Credentials(tls, name).ends_at
             except (OSError, TypeError, ValueError) as error:
-                log.warn(
+                logger.warn(
                     "the certificate of {name} is of no use: {why}",
                     name=name,
                     why=error,
@@ -38,7 +38,7 @@ def daily_look(
                 continue
             days = (ends_at.timestamp() - seams.wall()) / DAY_SECONDS
             if days < CERTIFICATE_DAYS_MIN:
-                log.warn(
+                logger.warn(
                     "the certificate of {name} ends on {day}: then no other process"
                     " takes it, so renew it before",
                     name=name,

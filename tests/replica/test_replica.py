@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.consensus.messages import Heartbeat, PeerMessage
 from cartnet.errors import Refused
 from cartnet.limits import DRAIN_SECONDS_MAX, HELLO_AGAIN_SECONDS, STOP_SECONDS_MAX
-from cartnet.replica.listener import Host, Listener
+from cartnet.replica.listener import Listener, Responder
 from cartnet.replica.peers import Peers
 from cartnet.simulator.cluster import SMALL, SimulatedCluster
 from cartnet.wire.hello import Identity
@@ -76,7 +76,7 @@ class Founder:
         self._group = cluster.topology.group("s1")
         member = self._group.member("s1r0")
         seams = cluster.world.host(member.name, member.address).seams
-        listener = Listener(cast("Host", self), seams, Logger(), REQUEST_TIMEOUT)
+        listener = Listener(cast("Responder", self), seams, Logger(), REQUEST_TIMEOUT)
         seams.network.server(member.address).listen(listener.factory)
         self.peers = Peers(self, self._group, "s1r0", seams, Logger())
         self.peers.start()
