@@ -412,6 +412,9 @@ STOPPED_NOTED_SECONDS: Final = 3.0
 HELLO_AGAIN_SECONDS: Final = 2.0
 """Between two hellos of a replica that does not know its group's founders yet."""
 
+RECOVERY_TERMS: Final = 2**20
+"""A recovered group skips so many terms: more than its lost majority can have used."""
+
 RECONNECT_SECONDS_MIN: Final = 0.02
 RECONNECT_SECONDS_MAX: Final = 0.5
 CONNECT_SECONDS_MAX: Final = 1.0

@@ -69,6 +69,12 @@ class Disk(Protocol):
     def open(self, path: Path, *, read_only: bool) -> Worker:
         """Open the file ``path`` (made where missing, unless ``read_only``)."""
 
+    def mark(self, path: Path, epoch: int) -> None:
+        """Called by a worker's thread: sync a mark beside the file ``path``."""
+
+    def marked(self, path: Path) -> int | None:
+        """Likewise: read the epoch of that mark, None without one."""
+
     def rest(self) -> None:
         """Called by a worker's thread in a long job: let the others get on."""
 

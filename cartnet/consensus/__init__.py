@@ -13,6 +13,7 @@ Read in this order::
     reads.py       read-index: linearizable reads without a log entry
     preference.py  the lexically smallest address leads: delays and hand-overs
     log.py         terms of all entries, the newest entries themselves
+    rosters.py     who the members are, along the log
     quorum.py      majorities
     timing.py      every duration, in ticks
 

@@ -39,7 +39,11 @@ class _Campaign:
 
     @property
     def has_majority(self) -> bool:
-        return len(self.granted) >= majority(len(self.raft.voters))
+        return self._are_majority(self.granted)
+
+    def _are_majority(self, names: set[str]) -> bool:
+        voters = self.raft.voters
+        return len(names.intersection(voters)) >= majority(len(voters))
 
     def put_off(self, sender: str, asked: PreVote) -> None:
         raise AssertionError("a campaign has no lease")
@@ -153,7 +157,7 @@ class Candidate(_Campaign):
         left = self.raft.connected - self.refused - self.granted
         # Its own vote may still be on its way to the disk.
         own = self.granted | {self.raft.name}
-        return len(own | left) < majority(len(self.raft.voters))
+        return not self._are_majority(own | left)
 
     def _try_again_soon(self) -> None:
         """Two that stood at one moment, as after a crash, need not wait for long: each

@@ -17,7 +17,7 @@ class Digests:
     :ivar dispute: what the group cannot decide: as a leader found it, or was told.
     """
 
-    def __init__(self, name: str, voters: int) -> None:
+    def __init__(self, name: str, voters: tuple[str, ...]) -> None:
         self.last_index = 0
         self.dispute: Dispute | None = None
         self._agreed_index = 0
@@ -26,6 +26,13 @@ class Digests:
         self._name = name
         self._voters = voters
         self._known: OrderedDict[int, dict[str, str]] = OrderedDict()
+
+    def regroup(self, voters: tuple[str, ...]) -> None:
+        """These are the voters from now on."""
+        for former in self._voters:
+            if former not in (self._name, *voters):
+                self.forget(former)
+        self._voters = voters
 
     def recorded(self, index: int, digest: str) -> None:
         """This replica has applied ``index``."""
@@ -43,9 +50,10 @@ class Digests:
         return self._decide(index)
 
     def _decide(self, index: int) -> str | None:
-        values = list(self._known.get(index, {}).values())
+        known = self._known.get(index, {})
+        values = [known[voter] for voter in self._voters if voter in known]
         for value in values:
-            if values.count(value) >= majority(self._voters):
+            if values.count(value) >= majority(len(self._voters)):
                 self._agreed(index)
                 return value
         if len(set(values)) > 1 and index > self._agreed_index:

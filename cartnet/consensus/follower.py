@@ -20,6 +20,7 @@ from cartnet.consensus.messages import (
     RequestVoteReply,
     TimeoutNow,
 )
+from cartnet.consensus.rosters import rosters_in
 from cartnet.consensus.voting import consider_pre_vote
 
 if TYPE_CHECKING:
@@ -54,7 +55,8 @@ class Follower:
         self.leader = None
         self.ticks_waited = 0
         self.ticks_allowed = self.raft.preference.election_ticks()
-        self.raft.become_pre_candidate()
+        if self.raft.may_campaign:
+            self.raft.become_pre_candidate()
 
     def put_off(self, sender: str, asked: PreVote) -> None:
         """Only the lease stands against this pre-vote: it may end soon."""
@@ -114,7 +116,7 @@ class Follower:
                 if own is not None and own != message.digest:
                     self.raft.has_diverged = True
             case TimeoutNow():
-                if sender == self.leader and self.raft.admitted:
+                if sender == self.leader and self.raft.may_campaign:
                     self.raft.become_candidate(handed_over=True)
             case (
                 AppendEntriesReply()
@@ -168,6 +170,9 @@ class Follower:
             if entry.index <= log.last_index:
                 raft.truncate_after(entry.index - 1)
             log.append(*sent.entries[at:])
+            if sent.has_rosters:
+                raft.rosters.append(*rosters_in(sent.entries[at:]))
+                raft.regroup()
             break
         if match_index > log.base_index:
             raft.commit_through(min(sent.commit_index, match_index))

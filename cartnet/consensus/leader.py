@@ -35,7 +35,8 @@ if TYPE_CHECKING:
 class Leader:
     """The role of the replica that won its term's election.
 
-    :ivar progress: each voter's, this replica's own among them.
+    :ivar progress: of all that it has spoken with, and this replica's own.
+    :ivar changed_index: of its last entry that changes who counts.
     :ivar handing_over_to: the voter that is to lead next; proposals wait meanwhile.
     """
 
@@ -47,7 +48,9 @@ class Leader:
         self.leader: str | None = raft.name
         self.handing_over_to: str | None = None
         next_index = raft.log.last_index + 1
-        self.progress = {voter: Progress(next_index) for voter in raft.voters}
+        self.progress = {name: Progress(next_index) for name in (raft.name, *raft.others)}
+        self.changed_index = 0
+        self._ticks_removed = 0
         self.reads = Reads()
         self._hand_over = HandOver(raft.preference, raft.ticks)
         self._hand_over_ticks = 0
@@ -79,6 +82,7 @@ class Leader:
     def hand_over(self, voter: str) -> None:
         """Bring ``voter`` up to date, then ask it to campaign at once (3.10)."""
         assert voter in self.raft.others
+        assert voter in self.raft.voters
         self.raft.hand_over_pause.handed_over()
         self.handing_over_to = voter
         self._hand_over_ticks = 0
@@ -94,8 +98,8 @@ class Leader:
 
     def fetched(self, voter: str, entries: Sequence[Entry]) -> None:
         """Entries that are too old for memory were read from disk for ``voter``."""
-        progress = self.progress[voter]
-        if progress.fetching:
+        progress = self.progress.get(voter)
+        if progress is not None and progress.fetching:
             progress.fetching = False
             log, next_index = self.raft.log, progress.next_index
             # Read before an earlier office was lost, they may have been overwritten;
@@ -113,7 +117,13 @@ class Leader:
             self.progress[voter].tick(raft.ticks.election)
         heard = self._heard()
         raft.digests.tick(heard, raft.ticks.election)
-        if 1 + len(heard) < majority(len(raft.voters)):
+        votes = raft.name in raft.voters
+        if not votes and raft.applied_index >= raft.rosters.latest.index:
+            self._ticks_removed += 1  # It has led until that was committed (4.2.2).
+        if (
+            votes + len(heard) < majority(len(raft.voters))
+            or self._ticks_removed > raft.ticks.election
+        ):
             raft.become_follower(leader=None)
             return
         self._ticks_to_heartbeat -= 1
@@ -124,8 +134,8 @@ class Leader:
             self._hand_over_ticks += 1
             if self._hand_over_ticks >= raft.ticks.election:
                 self.handing_over_to = None
-        elif raft.hand_over_pause.over:
-            if raft.disk_stalls:
+        elif raft.hand_over_pause.over or self._ticks_removed:
+            if raft.disk_stalls or self._ticks_removed:
                 target = raft.successor(heard)
             else:
                 target = self._hand_over.target(raft.name, heard, self.progress)
@@ -148,13 +158,17 @@ class Leader:
     def leader_crashed(self, leader: str) -> None:
         """Whoever led before: this replica leads."""
 
+    def hears(self, name: str) -> bool:
+        """Whether another replica was heard within the election timeout."""
+        return self.progress[name].ticks_unheard < self.raft.ticks.election
+
     def _heard(self) -> frozenset[str]:
-        """The other voters that were heard within the election timeout."""
+        """The other voters that it hears, and that count."""
+        raft = self.raft
         return frozenset(
             voter
-            for voter in self.raft.others
-            if self.progress[voter].ticks_unheard < self.raft.ticks.election
-            and voter not in self.raft.uncounted
+            for voter in raft.voters
+            if voter != raft.name and self.hears(voter) and voter not in raft.uncounted
         )
 
     # --- what comes in -------------------------------------------------------------
@@ -201,8 +215,8 @@ class Leader:
     def _reached_by_majority(self, value: Callable[[Progress], int]) -> int:
         """What a majority of all voters has reached; who is not counted, nothing."""
         return reached_by_majority(
-            0 if voter in self.raft.uncounted else value(progress)
-            for voter, progress in self.progress.items()
+            0 if voter in self.raft.uncounted else value(self.progress[voter])
+            for voter in self.raft.voters
         )
 
     def _rejected(
@@ -235,7 +249,8 @@ class Leader:
         Only once an entry of this term is committed: what was before it is final (6.4).
         """
         raft, index = self.raft, reply.digest_index
-        if not index or not self.may_read or sender in raft.uncounted:
+        counts = sender in raft.voters and sender not in raft.uncounted
+        if not index or not self.may_read or not counts:
             return
         digest = raft.digests.heard(index, sender, reply.digest)
         if digest is None:
@@ -261,7 +276,7 @@ class Leader:
             progress.commit_sent = max(progress.commit_sent, commit_index)
             dispute = raft.digests.dispute
             raft.send(voter, Heartbeat(raft.term, commit_index, self._round, dispute))
-        if not raft.others:
+        if raft.voters == (raft.name,):
             self._confirm_reads()
 
     def _replicate(self, voter: str) -> None:
@@ -313,7 +328,7 @@ class Leader:
             len(entries),
         ):
             last = self._last_append = AppendEntries(
-                raft.term, previous_index, previous_term, commit_index, entries
+                raft.term, previous_index, previous_term, commit_index, entries, raft.rosters.latest.index > previous_index
             )
         raft.send(voter, last)
         progress.sent(entries)

@@ -76,10 +76,33 @@ class Upgrade(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     upgrade: int
 
 
-GroupCommand = Admission | Upgrade
+class Roster(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The group's members, in force as soon as the entry is in a log (4.1).
+
+    :ivar members: addresses by name, of voters and learners; empty where not known.
+    :ivar learners: those that get the log, and make no majority yet.
+    :ivar places: how many names were ever given; none is given twice.
+    :ivar index: of this entry; 0 for the founders, whom no entry names.
+    """
+
+    members: dict[str, str]
+    learners: tuple[str, ...]
+    places: int
+    index: int
+
+    @property
+    def voters(self) -> tuple[str, ...]:
+        """The most preferred first: by their addresses, and last who has none (L2)."""
+        at = self.members
+        voters = (name for name in at if name not in self.learners)
+        return tuple(sorted(voters, key=lambda name: (not at[name], at[name])))
+
+
+GroupCommand = Admission | Upgrade | Roster
 """What concerns the group itself; a machine's command is a JSON array."""
 
 _decode_admission = msgspec.json.Decoder(Admission).decode
+_decode_roster = msgspec.json.Decoder(Roster).decode
 _decode_upgrade = msgspec.json.Decoder(Upgrade).decode
 
 
@@ -89,6 +112,8 @@ def group_command(command: bytes) -> GroupCommand | None:
         return None
     if command.startswith(b'{"upgrade"'):
         return _decode_upgrade(command)
+    if command.startswith(b'{"members"'):
+        return _decode_roster(command)
     return _decode_admission(command)
 
 
@@ -143,10 +168,14 @@ class RequestVoteReply(
 class AppendEntries(
     Message, frozen=True, forbid_unknown_fields=True, tag="append_entries"
 ):
+    """``has_rosters``: the leader's log has one behind ``previous_index``. Only then a
+    follower looks into the entries that it takes."""
+
     previous_index: int
     previous_term: int
     commit_index: int
     entries: tuple[Entry, ...] = ()
+    has_rosters: bool = False
 
 
 class AppendEntriesReply(
@@ -241,6 +270,7 @@ class InstallSnapshot(
     :ivar founders: the file ids that count, by replica name.
     :ivar digest: of the tables, once they are whole.
     :ivar version: that the tables have.
+    :ivar roster: the last one through ``last_index``, None where the log had none.
     """
 
     last_index: int
@@ -251,6 +281,7 @@ class InstallSnapshot(
     founders: dict[str, str] = {}
     digest: str = ""
     version: int = versions.FIRST
+    roster: Roster | None = None
 
 
 class InstallSnapshotReply(

@@ -8,7 +8,7 @@ A replica whose tables are unchecked since its start ranks behind all checked on
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from random import Random
 
 from cartnet.consensus.progress import Progress
@@ -18,6 +18,7 @@ from cartnet.consensus.timing import Ticks
 class Preference:
     """One replica's place in the order, and the delays that follow from it.
 
+    :ivar order: the voters, most preferred first; who is none ranks behind them.
     :ivar checked: whether its tables have been found right since its start.
     """
 
@@ -32,32 +33,30 @@ class Preference:
         checked: bool = True,
     ) -> None:
         """
-        :param order: the voters, most preferred first.
         :param lexical: False where whoever leads may go on leading.
         """
-        assert name in order
         self._name = name
-        self._order = order
+        self.order = order
         self._ticks = ticks
         self._random = random
         self._lexical = lexical
         self.checked = checked
-        self.others = tuple(voter for voter in order if voter != name)
 
     def rank(self, without: str | None = None) -> int:
         """How many voters may go before this one, ``without`` left out.
 
         It also spreads the elections of those whom nobody prefers.
         """
-        order = [voter for voter in self._order if voter != without]
-        return order.index(self._name) + (0 if self.checked else len(order))
+        order = [voter for voter in self.order if voter != without]
+        before = [*order, self._name].index(self._name)
+        return before + (0 if self.checked else len(order))
 
     @property
     def preferred(self) -> tuple[str, ...]:
         """The voters that this one hands its office over to, if they are checked."""
         if not self.checked:
-            return self.others
-        return self._order[: self.rank()] if self._lexical else ()
+            return tuple(voter for voter in self.order if voter != self._name)
+        return self.order[: self.rank()] if self._lexical else ()
 
     def election_ticks(self) -> int:
         """How long to go without a leader: the jitter is shorter than a rank's step."""
@@ -93,7 +92,7 @@ class HandOver:
     def __init__(self, preference: Preference, ticks: Ticks) -> None:
         self._ticks = ticks
         self._preference = preference
-        self._ticks_caught_up = dict.fromkeys(preference.others, 0)
+        self._ticks_caught_up: Counter[str] = Counter()
         self._commits: deque[int] = deque(maxlen=3)
 
     def heartbeat(self, commit_index: int, progress: dict[str, Progress]) -> None:

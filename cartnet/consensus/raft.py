@@ -28,6 +28,7 @@ from cartnet.consensus.follower import Follower
 from cartnet.consensus.leader import Leader
 from cartnet.consensus.log import Log
 from cartnet.consensus.messages import (
+    Admission,
     AppendEntries,
     AppendEntriesReply,
     Entry,
@@ -41,10 +42,12 @@ from cartnet.consensus.messages import (
     PreVoteReply,
     RequestVote,
     RequestVoteReply,
+    Roster,
 )
 from cartnet.consensus.preference import HandOverPause, Preference
 from cartnet.consensus.progress import Mode
 from cartnet.consensus.reads import ConfirmedRead
+from cartnet.consensus.rosters import Rosters
 from cartnet.consensus.timing import Ticks
 from cartnet.consensus.voting import consider_pre_vote, consider_vote, ignores
 
@@ -119,10 +122,14 @@ class Ready(msgspec.Struct, frozen=True):
 
 
 class Raft:
-    """One voter of one group.
+    """One replica of one group.
 
     :ivar name: this replica's.
-    :ivar voters: all replicas of the group, the most preferred first.
+    :ivar rosters: who the members are; without any, the ``voters`` that it is given.
+    :ivar voters: those of the latest roster, the most preferred first.
+    :ivar others: all that it speaks with, voters or not: a leader sends them its log.
+    :ivar regrouped: the latest or the applied roster may be another; the outside
+        takes note before the next Ready, and resets it.
     :ivar admitted: whether it may vote, campaign and be counted; one with an empty
         file may have forgotten a vote.
     :ivar uncounted: the other voters of which the same is known: they are sent
@@ -154,10 +161,13 @@ class Raft:
         admitted: bool = True,
         lexical: bool = True,
         checked: bool = True,
+        rosters: Rosters | None = None,
     ) -> None:
         assert log.base_index <= applied_index <= commit_index <= log.last_index
         assert hard_state.term >= log.last_term
         self.name = name
+        self.rosters = rosters or Rosters(Roster(dict.fromkeys(voters, ""), (), 0, 0))
+        self.regrouped = False
         self.voters = voters
         self.others = tuple(voter for voter in voters if voter != name)
         self.ticks = ticks
@@ -178,7 +188,7 @@ class Raft:
         self.has_forgotten = False
         self.has_diverged = False
         self.contradicted_at: int | None = None
-        self.digests = Digests(name, len(voters))
+        self.digests = Digests(name, voters)
         self.role: Role = Follower(self, None, self.preference.start_ticks())
         self._written_hard_state = hard_state
         self._written_index = log.last_index
@@ -186,6 +196,7 @@ class Raft:
         self._under_way: Ready | None = None
         self._ticks_writing = 0
         self._when_synced: list[Addressed] = []
+        self.know(*self.rosters.latest.members)
 
     # --- what the outside tells -----------------------------------------------------
 
@@ -209,6 +220,21 @@ class Raft:
         self.admitted = True
         if self.term <= term and self.vote is None:
             self.vote = NOBODY
+
+    def know(self, *names: str) -> None:
+        """Speak with these replicas, too."""
+        for name in names:
+            if name != self.name and name not in self.others:
+                self.others += (name,)
+                if isinstance(self.role, Leader):
+                    self.role.forget(name)
+
+    def drop(self, name: str) -> None:
+        """Speak no more with a replica that is no member."""
+        assert name not in self.rosters.latest.members
+        self.others = tuple(other for other in self.others if other != name)
+        if isinstance(self.role, Leader):
+            self.role.forget(name)
 
     def count(self, voter: str, *, counts: bool) -> None:
         """Say whether ``voter`` has the file that the group knows."""
@@ -270,9 +296,9 @@ class Raft:
             self.role.leader_crashed(leader)
 
     def step(self, sender: str, message: PeerMessage) -> None:
-        """Take a message of another voter."""
-        assert sender in self.others
-        self._step(sender, message)
+        """Take a message of another replica, unless that was dropped since."""
+        if sender in self.others:
+            self._step(sender, message)
 
     def propose(self, commands: Sequence[msgspec.Raw]) -> int:
         """Append commands to the log; return the first one's index. Leaders alone."""
@@ -283,6 +309,17 @@ class Raft:
         own = AppendEntriesReply(self.term, match_index=self.log.last_index)
         self.send_when_synced(self.name, own)
         return first
+
+    def change(self, command: Admission | Roster) -> None:
+        """Append what changes who counts. Only where it :attr:`may_change`."""
+        assert isinstance(self.role, Leader)
+        assert self.may_change
+        index = self.propose([msgspec.Raw(msgspec.json.encode(command))])
+        self.role.changed_index = index
+        if isinstance(command, Roster):
+            assert command.index == index
+            self.rosters.append(command)
+            self.regroup()
 
     def read(self, ticket: int) -> None:
         """Ask whether this replica still leads; ``ticket`` comes back in the output's
@@ -329,13 +366,15 @@ class Raft:
         assert self.installing
         self.installing = False
 
-    def installed(self, leader: str, last_index: int, last_term: int) -> None:
+    def installed(self, leader: str, last_index: int, last_term: int, roster: Roster | None = None) -> None:
         """The machine's tables are those of a snapshot; the log begins behind it."""
         assert self._under_way is None
         assert self.installing
         self.installing = False
         assert last_index > self.commit_index
         self.log.replace(last_index, last_term)
+        self.rosters.replace(roster)
+        self.regroup()
         self.commit_index = self.applied_index = last_index
         self.synced_index = self._written_index = last_index
         reply = AppendEntriesReply(self.term, match_index=last_index)
@@ -371,6 +410,29 @@ class Raft:
             and self.applied_index >= self.role.first_index
             and self.digests.dispute is None
         )
+
+    @property
+    def may_change(self) -> bool:
+        """Whether it may change who counts: once the last change is committed, and an
+        entry of its own term, which shuts out the changes of former leaders."""
+        return (
+            isinstance(self.role, Leader)
+            and self.may_serve
+            and self.applied_index >= self.role.changed_index
+            and self.name in self.voters
+            and not self.handing_over
+        )
+
+    @property
+    def may_campaign(self) -> bool:
+        """Whether it may stand: until its removal is committed it may be the only one
+        whose log can win (4.2.2)."""
+        committed = self.rosters.at(self.commit_index)
+        return self.admitted and self.name in (*self.voters, *committed.voters)
+
+    @property
+    def applied_roster(self) -> Roster:
+        return self.rosters.at(self.applied_index)
 
     @property
     def offered_index(self) -> int:
@@ -433,6 +495,7 @@ class Raft:
         self._ticks_writing = 0
         # What a leader has contradicted meanwhile is not among the written.
         self.synced_index = self._written_index
+        self.regrouped |= self.applied_index < self.rosters.latest.index
         self.applied(applied_index)
         self.log.forget(min(applied_index, self._written_index))
         for receiver, message in ready.messages:
@@ -471,6 +534,16 @@ class Raft:
         self.log.truncate_after(index)
         self._written_index = min(self._written_index, index)
         self.synced_index = min(self.synced_index, index)
+        if index < self.rosters.latest.index:
+            self.rosters.truncate_after(index)
+            self.regroup()
+
+    def regroup(self) -> None:
+        """Go by the latest roster."""
+        self.regrouped = True
+        self.voters = self.preference.order = self.rosters.latest.voters
+        self.digests.regroup(self.voters)
+        self.know(*self.rosters.latest.members)
 
     def become_follower(self, leader: str | None) -> Follower:
         follower = Follower(self, leader, self.preference.election_ticks())

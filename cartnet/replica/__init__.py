@@ -15,6 +15,8 @@ Read in this order::
     copies.py        its tables at one moment, for a backup
     meeting.py       whom it meets and lets in, and what Raft hears of them
     formation.py     whose files count: a group forms, a lost file is noticed
+    contacts.py      whom it keeps a connection to, and where they are
+    changing.py      members are added, admitted, promoted and removed
     upgrading.py     which version its group speaks, and how the next one comes
     scrubber.py      damage to its file is looked for
     report.py        what it reports, when asked and to its log

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.consensus.messages import Dispute, Entry, PeerMessage
+    from cartnet.consensus.messages import Dispute, Entry, PeerMessage, Roster
     from cartnet.consensus.raft import Raft, Ready
     from cartnet.consensus.reads import ConfirmedRead
     from cartnet.storage.storage import Storage
@@ -68,6 +68,9 @@ class Surroundings(Protocol):
 
     def file_admitted(self, admitted: Admitted) -> None:
         """A replica's new file counts from now on."""
+
+    def regrouped(self) -> None:
+        """The latest roster, or the applied one, may be another."""
 
     def standing(self) -> None:
         """The term, this replica's role or the leader that it knows has changed."""
@@ -173,7 +176,7 @@ class Driver:
         """Whether it is time for the tables to follow what was applied."""
         return self._ticks_unflushed >= UNFLUSHED_TICKS_MAX
 
-    def tell(self, inform: Callable[[Raft], None]) -> None:
+    def tell(self, inform: Callable[[Raft], object]) -> None:
         """Tell Raft what happened to a peer or to this replica."""
         if self.stopped:
             return
@@ -200,6 +203,11 @@ class Driver:
         if not self.raft.is_writing:  # Else it could go nowhere before that has ended.
             self._wake()
         return answered
+
+    def change(self, roster: Roster) -> Deferred[Any]:
+        """Append a roster here and now; fires and fails as :meth:`propose` does."""
+        self.tell(lambda raft: raft.change(roster))
+        return self._proposals.appended(roster.index, self.raft.term)
 
     def read(self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` once this replica is known to lead and has caught up.
@@ -336,6 +344,9 @@ class Driver:
         if output.fetches:
             self._fetch(output.fetches)
         self._snapshots.go_on(output)
+        if raft.regrouped:
+            raft.regrouped = False
+            self._surroundings.regrouped()
         if self._snapshots.installs(self._installed):
             return False
         ready = raft.ready()

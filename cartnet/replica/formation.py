@@ -28,6 +28,10 @@ keeps both on its own disk, before anything that it says relies on that member. 
 that has been met before, with another number, is one on an old copy. A copy of a file
 that was replaced begins anew as soon as it hears of that from the log, and never counts
 again under its id.
+
+Once a group has changed its members, those that a configuration names may be any few of
+them. A replica that knows of such a change only joins: it founds nothing, and does not
+say whom it has met, so that nobody founds with it.
 """
 
 from __future__ import annotations
@@ -46,6 +50,8 @@ class Formation:
 
     :ivar founders: the file ids that count, by name; empty before the group formed.
     :ivar lives: those of the other members that were met last, with files that count.
+    :ivar voters: those of the latest roster.
+    :ivar epoch: which recovery of the group the founders are of; 0 for none.
     """
 
     def __init__(
@@ -55,8 +61,17 @@ class Formation:
         life: Life,
         founders: dict[str, str],
         lives: dict[str, Life],
+        epoch: int = 0,
+        joins: int | None = None,
     ) -> None:
+        """
+        :param members: as the configuration names them.
+        :param joins: it only joins a group, of at least this epoch.
+        """
         assert name in members
+        self.voters = members
+        self.epoch = epoch
+        self._joins = joins
         self._name = name
         self._others = tuple(member for member in members if member != name)
         self.life = life
@@ -78,6 +93,8 @@ class Formation:
         :return: whether it had another file before, as far as this replica has seen.
         """
         self._met[identity.replica] = identity
+        if identity.address or identity.epoch:
+            self._joins = max(self._joins or 0, identity.epoch)
         if not self.founders and self._is_news(identity, answered=answered):
             self._answers[identity.replica] = identity
         former = self._files.get(identity.replica)
@@ -109,14 +126,12 @@ class Formation:
     def counts(self, member: str) -> bool:
         """Whether a member that was met has the file that counts, as far as known."""
         identity = self._met.get(member)
-        return (
-            identity is None
-            or not self.founders
-            or (
-                identity.file == self.founders.get(member)
-                and not self._has_old_copy(identity)
-            )
-        )
+        if not self.founders:
+            return True
+        if identity is None:
+            return member in self.founders
+        is_known = identity.file == self.founders.get(member)
+        return is_known and not self._has_old_copy(identity)
 
     def _has_old_copy(self, identity: Identity) -> bool:
         life, known = identity.life, self.lives.get(identity.replica)
@@ -146,10 +161,13 @@ class Formation:
 
         Where most files are lost or replaced, nobody is left to admit the new ones.
         """
-        lost = [member for member in self._others if not self.counts(member)]
-        if self.founders and not self.admitted:
+        if self._joins is not None and not self.admitted:
+            return None  # The voters that a new file knows may be long past.
+        others = [voter for voter in self.voters if voter != self._name]
+        lost = [voter for voter in others if not self.counts(voter)]
+        if self.founders and not self.admitted and self._name in self.voters:
             lost.append(self._name)
-        members = 1 + len(self._others)
+        members = len(self.voters)
         if members - len(lost) >= majority(members):
             return None
         files, are, them = (
@@ -177,7 +195,7 @@ class Formation:
     @property
     def files_met(self) -> dict[str, str]:
         """The files of those who have answered; none once founders are kept."""
-        if self._founders_kept:
+        if self._founders_kept or self._joins is not None:
             return {}
         return {
             name: identity.file
@@ -193,6 +211,12 @@ class Formation:
     @property
     def missing(self) -> str:
         """What the group still lacks to form, as far as this replica knows."""
+        if self._joins is not None:
+            return (
+                "its members have changed (a `-` among its replicas, the mark"
+                f" {self._name}.joined or a member says so), so this replica waits for"
+                " one that has the group's data"
+            )
         silent = [name for name in self._others if name not in self._answers]
         if silent:
             return f"no answer from {' and '.join(silent)}"
@@ -208,10 +232,11 @@ class Formation:
         if self.founders:
             return None
         for identity in self._answers.values():
-            if identity.founders:
+            if identity.founders and identity.epoch >= (self._joins or 0):
+                self.epoch = identity.epoch
                 self.founders = dict(identity.founders)
                 return self.founders
-        if self._all_have_met_the_same():
+        if self._joins is None and self._all_have_met_the_same():
             self.founders = {self._name: self.file_id, **self.files_met}
             return self.founders
         return None

@@ -161,6 +161,12 @@ class GatedDisk:
     def open(self, path: Path, *, read_only: bool) -> Worker:
         return _GatedWorker(self._disk.open(path, read_only=read_only), self._gate)
 
+    def mark(self, path: Path, epoch: int) -> None:
+        self._disk.mark(path, epoch)
+
+    def marked(self, path: Path) -> int | None:
+        return self._disk.marked(path)
+
     def rest(self) -> None:
         self._disk.rest()
 

@@ -51,6 +51,11 @@ class LogTime:
         self._agreed = False
         self._stray = False
 
+    def regroup(self, voters: tuple[str, ...]) -> None:
+        """Only the clocks of these count from now on."""
+        self._majority = majority(len(voters))
+        self._offsets = {v: self._offsets[v] for v in voters if v in self._offsets}
+
     def now(self) -> int:
         """Unix seconds."""
         return int(self._seconds())

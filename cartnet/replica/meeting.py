@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 import msgspec
-from twisted.internet.defer import maybeDeferred
 from twisted.python.failure import Failure
 
 from cartnet import versions
-from cartnet.consensus.messages import Admission
-from cartnet.errors import Refused
 from cartnet.limits import HELLO_AGAIN_SECONDS, TICK_SECONDS
 from cartnet.replica.driver import Outdated
-from cartnet.replica.peers import Peers
+from cartnet.replica.contacts import Contacts
+from cartnet.shop.group import group_id
+from cartnet.shop.tables import NotInMemory
 from cartnet.storage.transaction import Write
 from cartnet.wire.hello import Identity, peer_mismatch
 
@@ -36,6 +36,8 @@ class Meeting:
 
     It has the connections to them, and tells Raft who is there and whose words make
     majorities.
+
+    :ivar contacts: whom it speaks with.
     """
 
     def __init__(
@@ -65,8 +67,10 @@ class Meeting:
         self._ticks_unfounded = 0
         self._files_told: dict[str, str] = {}
         self._missing = ""
-        self._admitting: set[str] = set()
-        self._peers = Peers(self, membership.group, membership.name, seams, logger)
+        # What each said in the hello of the connection that its messages come by.
+        self._epochs: dict[str, int] = {}
+        self.contacts = Contacts(self, membership, driver.raft, seams, logger)
+        self._peers = self.contacts.peers
 
     # --- life -----------------------------------------------------------------------
 
@@ -76,13 +80,23 @@ class Meeting:
         self._found()
 
     def tick(self) -> None:
-        """See what is still to be done before every member's file counts."""
-        raft = self._driver.raft
-        if raft.may_serve and raft.uncounted:
-            self._admit_new_files()
+        """See what is still to be done before the group is whole."""
+        if self._identity.group_id is None:
+            with suppress(NotInMemory):
+                known = self._storage.glance(group_id)
+                self._identity = msgspec.structs.replace(self._identity, group_id=known)
         self._upgrading.tick()
         if not self._formation.founders:
             self._ask_for_founders()
+
+    def regrouped(self) -> None:
+        """Follow the rosters; the latest is not written yet."""
+        raft = self._driver.raft
+        if raft.rosters.latest.index:
+            self._storage.mark(self._formation.epoch).addErrback(self._failed)
+        self._formation.voters = raft.voters
+        self.contacts.regrouped()
+        self._recount()
 
     def speaks(self, voter: str) -> int:
         """The newest version that a member speaks, as far as this replica knows."""
@@ -108,19 +122,28 @@ class Meeting:
 
     def identity(self) -> Identity:
         """What this replica says of itself, now."""
+        raft = self._driver.raft
+        # Only then: a release that knows no rosters refuses a hello with an address.
+        may_be_unknown = raft.rosters.latest.index > 0 or raft.name not in raft.voters
         return msgspec.structs.replace(
             self._identity,
             founders=self._formation.said_founders,
             met=self._formation.files_met,
             lives=dict(self._formation.lives),
-            leads=self._driver.raft.leads,
+            leads=raft.leads,
+            address=self._membership.address if may_be_unknown else "",
+            epoch=self._formation.epoch,
         )
 
     def unwelcome(self, identity: Identity) -> str | None:
         """Why a member that dials must not come in, None if it may."""
-        group = self._membership.group
-        if identity.replica not in group.names:
-            return f"{identity.replica} is no member of group {group.name}"
+        name, membership = identity.replica, self._membership
+        known = self.contacts.address(name) or name in self._formation.founders
+        if not (known or (identity.address and name in membership.names())):
+            return (
+                f"{name} is no member of group {membership.group.name}: add-replica"
+                " makes it one"
+            )
         return self.mismatch(identity, None)
 
     def mismatch(self, identity: Identity, name: str | None) -> str | None:
@@ -128,8 +151,8 @@ class Meeting:
 
         :param name: who was dialled, None where it has dialled.
         """
-        mine, group = self.identity(), self._membership.group
-        if identity.founders.keys() == set(group.names):
+        mine = self.identity()
+        if identity.founders or mine.founders:
             # Files say by now who is who: an address only says where, and may change.
             identity = msgspec.structs.replace(identity, members=mine.members)
         differs = peer_mismatch(mine, identity, name)
@@ -137,11 +160,17 @@ class Meeting:
 
     def peer_connected(self, identity: Identity) -> None:
         """A member has dialled this replica."""
+        self._epochs[identity.replica] = identity.epoch
+        if not self._passes_fence(identity):
+            return
+        self.contacts.called(identity.replica, identity.address)
         self._meet(identity, answered=False)
         self._peers.peer_called(identity.replica)
 
     def peer_up(self, name: str, identity: Identity) -> None:
         """This replica's own connection to a member is proven."""
+        if not self._passes_fence(identity):
+            return
         self._meet(identity, answered=True)
         self._driver.tell(lambda raft: raft.peer_connected(name))
         self._tell_whom_it_met()
@@ -163,10 +192,32 @@ class Meeting:
         Whoever sends one knows the founders, or soon will. Where they are not known
         here it is asked for them; the message is dropped, and Raft repeats itself.
         """
-        if self._formation.founders:
-            self._driver.receive(sender, message)
-        else:
+        if not self._formation.founders:
+            self.contacts.called(sender)
             self._peers.dial_anew(sender)
+        elif self._epochs[sender] == self._formation.epoch:
+            if sender not in self._driver.raft.others:
+                self.contacts.called(sender)
+                self._recount()
+            self._driver.receive(sender, message)
+
+    def _passes_fence(self, identity: Identity) -> bool:
+        """Whether a proven replica is to be met: not across a recovery of the group.
+
+        Of two that have data, the one from before it begins anew, by this very hello.
+        """
+        formation = self._formation
+        if self._driver.stopped:
+            return False
+        if formation.founders and identity.epoch > formation.epoch:
+            why = Outdated(
+                f"the group was recovered from another file, as {identity.replica} says"
+            )
+            self._driver.stop()
+            marked = self._storage.mark(identity.epoch)
+            marked.addCallback(lambda _: Failure(why)).addErrback(self._failed)
+            return False
+        return identity.epoch >= formation.epoch or not identity.founders
 
     def _meet(self, identity: Identity, *, answered: bool) -> None:
         if self._formation.knows_newer(identity):
@@ -190,7 +241,7 @@ class Meeting:
         replica ends its connection to it, so as to send it nothing that it cannot read.
         """
         self._upgrading.speaks(version)
-        for name in self._membership.group.names:
+        for name in self._driver.raft.others:
             speaks = self._formation.speaks(name)
             if speaks is not None and speaks < version:
                 self._peers.dial_anew(name)
@@ -225,7 +276,11 @@ class Meeting:
         founders = self._formation.found()
         if founders is None:
             return
-        kept = self._storage.write(Write(founders=founders))
+        raft = self._driver.raft
+        if not raft.rosters.latest.index:
+            raft.rosters.replace(self._membership.first_roster(founders))
+            raft.regroup()
+        kept = self._storage.write(Write(founders=founders, epoch=self._formation.epoch))
         kept.addCallback(self._founded).addErrback(self._failed)
 
     def _founded(self, _: object) -> None:
@@ -233,6 +288,9 @@ class Meeting:
         if self._driver.stopped:
             return
         self._formation.kept(self._formation.founders)
+        self.regrouped()
+        if self._formation.epoch:
+            self._peers.begin_anew()  # Nobody listens to who has said another epoch.
         if self._formation.admitted:
             self._logger.info("the group has formed: all its members have met")
             self._driver.tell(lambda raft: raft.admit())
@@ -241,38 +299,18 @@ class Meeting:
                 "this file is new in an old group: it does not vote or count until the"
                 " others have brought it up to date and admitted it"
             )
-        self._recount()
 
     # --- files that were lost -------------------------------------------------------
 
     def _recount(self) -> None:
         """Tell Raft whose words make majorities."""
-        for name in self._membership.group.names:
-            if name != self._membership.name:
-                counts = self._formation.counts(name)
-                self._driver.raft.count(name, counts=counts)
+        raft = self._driver.raft
+        for name in raft.others:
+            raft.count(name, counts=self._formation.counts(name))
         if self._formation.note_lives():
             # Ahead of all that will rely on them: writes keep their order.
             kept = self._storage.write(Write(lives=self._formation.lives))
             kept.addErrback(self._failed)
-
-    def _admit_new_files(self) -> None:
-        """As the leader, have the log admit the new file of who has caught up."""
-        driver = self._driver
-        for name in sorted(driver.raft.uncounted - self._admitting):
-            file_id = self._formation.new_file(name)
-            if file_id is None or not driver.raft.has_caught_up(name):
-                continue
-            self._logger.info("{name} has caught up: admitting its new file", name=name)
-            self._admitting.add(name)
-            admission = msgspec.json.encode(Admission(name, file_id))
-            admitted = maybeDeferred(driver.propose, msgspec.Raw(admission))
-            # Refused or not, the next tick sees whether it is still to be done.
-            admitted.addErrback(lambda failure: failure.trap(Refused))
-            admitted.addCallback(self._admission_ended, name).addErrback(self._failed)
-
-    def _admission_ended(self, _: object, name: str) -> None:
-        self._admitting.discard(name)
 
     def file_admitted(self, admitted: Admitted) -> None:
         """A member's new file counts from now on."""

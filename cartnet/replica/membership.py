@@ -5,10 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from cartnet.consensus.messages import Roster
+from cartnet.limits import HELLO_MEMBERS_MAX
 from cartnet.wire.hello import Identity
 
 if TYPE_CHECKING:
+    from collections.abc import Collection
+
     from cartnet.consensus.timing import Ticks
+    from cartnet.topology.book import Book
     from cartnet.topology.groups import Group
 
 
@@ -16,6 +21,8 @@ if TYPE_CHECKING:
 class Membership:
     """Which replica of which group this is, and how the group's members behave.
 
+    :ivar group: as the configuration has it; the log may know other members.
+    :ivar book: the process's, which is told who they are.
     :ivar secrets: the cluster's: the first is used, any is believed; an empty one
         where there is none.
     :ivar lexical: whether the smallest address is to lead.
@@ -31,10 +38,30 @@ class Membership:
     lexical: bool
     request_timeout: float
     log_kept: int
+    book: Book | None = None
 
     @property
     def address(self) -> str:
         return self.group.member(self.name).address
+
+    def names(self, places: int = HELLO_MEMBERS_MAX) -> list[str]:
+        """The names of the group's first places; by default all that it can have."""
+        return [self.group.name_at(place) for place in range(places)]
+
+    def was_removed(self, name: str, roster: Roster) -> bool:
+        """Whether a name was given, and is no member's by this roster."""
+        return name not in roster.members and name in self.names(roster.places)
+
+    def first_roster(self, founders: Collection[str]) -> Roster:
+        """Who votes until the log says otherwise: the founders, once they are known.
+
+        So no change to the configuration changes a majority.
+        """
+        addresses = {member.name: member.address for member in self.group.members}
+        members = {name: addresses.get(name, "") for name in founders or addresses}
+        given = {*members, *self.group.vacant}
+        places = [at for at, name in enumerate(self.names(), 1) if name in given]
+        return Roster(members, (), max(places, default=0), 0)
 
     def identity(self, incarnation: str) -> Identity:
         """What a replica can say of itself before it has read its file."""

@@ -11,6 +11,8 @@ from cartnet.errors import Refused
 from cartnet.limits import HAND_OVER_SECONDS_MAX
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
@@ -25,12 +27,14 @@ class Office:
         self,
         membership: Membership,
         driver: Driver,
+        address_of: Callable[[str], str],
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
         self._name = membership.name
         self._group = membership.group
         self._driver = driver
+        self._address_of = address_of
         self._clock = clock
         self._logger = logger
         self._lost: Deferred[None] | None = None
@@ -38,7 +42,7 @@ class Office:
     def not_leader(self) -> Refused:
         """Say where to go instead."""
         leader = self._driver.raft.leader
-        address = self._group.member(leader).address if leader is not None else None
+        address = self._address_of(leader) if leader is not None else None
         where = f"{leader} at {address} leads" if leader else "nobody leads"
         return Refused(
             "not_leader",
@@ -56,6 +60,8 @@ class Office:
             raise self.not_leader()
         if target not in raft.connected:
             raise Refused("unavailable", f"{self._name} has no connection to {target}")
+        if target not in raft.voters:
+            raise Refused("unavailable", f"{target} does not vote")
         self._logger.info("hands over to {target}, as it was told to", target=target)
         self._driver.tell(lambda raft: raft.hand_over(target))
 
@@ -68,7 +74,7 @@ class Office:
         if self._driver.stopped or not raft.leads:
             return
         able = raft.connected - raft.uncounted
-        targets = [name for name in self._group.preference if name in able]
+        targets = [name for name in raft.voters if name in able]
         if not targets:
             return
         # One that is behind may not catch up within HAND_OVER_SECONDS_MAX.

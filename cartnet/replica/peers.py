@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final, Protocol
 
 from twisted.internet import error
@@ -61,10 +62,17 @@ class Peers:
     """One connection to each other member, made again whenever it is lost."""
 
     def __init__(
-        self, events: PeerEvents, group: Group, name: str, seams: Seams, logger: Logger
+        self, events: PeerEvents, group: Group, name: str, seams: Seams, logger: Logger, unreached: Callable[[str], None] = lambda _: None
     ) -> None:
+        """
+        :param group: whom to begin with.
+        :param unreached: told to whom a dial has failed.
+        """
+        self._events = events
+        self._make = partial(_Peer, events, seams, logger, unreached)
+        self._ended = False
         self._peers = {
-            member.name: _Peer(member, events, seams, logger)
+            member.name: self._make(member)
             for member in group.members
             if member.name != name
         }
@@ -72,15 +80,37 @@ class Peers:
 
     def start(self) -> None:
         """Begin to dial."""
-        for peer in self._peers.values():
+        for peer in list(self._peers.values()):
             peer.dial()
+
+    def add(self, member: Member) -> None:
+        """Keep a connection to one more, or to one at another address."""
+        known = self._peers.get(member.name)
+        if not self._ended and (known is None or known.member != member):
+            self.drop(member.name)
+            peer = self._peers[member.name] = self._make(member)
+            peer.dial()
+
+    def drop(self, name: str) -> None:
+        """Cut the connection to one, and dial it no more."""
+        peer = self._peers.pop(name, None)
+        if peer is not None:
+            peer.end(Connection.abort)
+            self._events.peer_lost(name)
+
+    def begin_anew(self) -> None:
+        """Say hello to all again, also where a hello is under way."""
+        for name, peer in list(self._peers.items()):
+            self.drop(name)
+            self.add(peer.member)
 
     def send(self, name: str, message: PeerMessage) -> bool:
         """Send a message; say whether it is on its way.
 
         Where there is no connection, or the other side does not read, it is dropped.
         """
-        connection = self._peers[name].connection
+        peer = self._peers.get(name)
+        connection = None if peer is None else peer.connection
         if connection is None or connection.unsent_bytes > SEND_BUFFER_BYTES_MAX:
             return False
         connection.send(self._encoded(message))
@@ -97,22 +127,25 @@ class Peers:
 
         By default all.
         """
-        for name in names or self._peers:
-            self._peers[name].dial_anew()
+        for name in names or list(self._peers):
+            if name in self._peers:
+                self._peers[name].dial_anew()
 
     def peer_called(self, name: str) -> None:
         """A member has dialled this replica: it is there again, so do not wait."""
-        peer = self._peers[name]
-        if peer.connection is None:
+        peer = self._peers.get(name)
+        if peer is not None and peer.connection is None:
             peer.dial()
 
     def abort(self) -> None:
         """Close at once."""
+        self._ended = True
         for peer in self._peers.values():
             peer.end(Connection.abort)
 
     def close(self) -> None:
         """Close once all is sent."""
+        self._ended = True
         for peer in self._peers.values():
             peer.end(Connection.close)
 
@@ -125,12 +158,13 @@ class _Peer:
     """The connection to one member, and the attempts to make it."""
 
     def __init__(
-        self, member: Member, events: PeerEvents, seams: Seams, logger: Logger
+        self, events: PeerEvents, seams: Seams, logger: Logger, unreached: Callable[[str], None], member: Member
     ) -> None:
         self.connection: Connection | None = None
-        self._member = member
+        self.member = member
         self._events = events
         self._seams = seams
+        self._unreached = unreached
         self._logger = logger
         self._dialling: Deferred[Connection] | None = None
         self._handshake: Handshake | None = None
@@ -145,7 +179,7 @@ class _Peer:
         if self._ended or self._dialling is not None:
             return
         self._stop_waiting()
-        events, name = self._events, self._member.name
+        events, name = self._events, self.member.name
         self._handshake = handshake = Handshake(
             "dialer",
             events.identity,
@@ -154,7 +188,7 @@ class _Peer:
             lambda theirs: events.mismatch(theirs, name),
         )
         self._dialling = dial(
-            self._seams.network.client(self._member.address),
+            self._seams.network.client(self.member.address),
             handshake,
             self._seams.clock,
             _nothing_to_hear,
@@ -168,7 +202,7 @@ class _Peer:
         connection, self.connection = self.connection, None
         if connection is not None:
             connection.close()
-            self._events.peer_lost(self._member.name)
+            self._events.peer_lost(self.member.name)
         self.dial()
 
     def end(self, close: Callable[[Connection], None]) -> None:
@@ -187,15 +221,15 @@ class _Peer:
         self._refusal = None
         self.connection = connection
         just_lost, self._just_lost = self._just_lost, False
-        self._logger.info("connected to {name}", name=self._member.name)
+        self._logger.info("connected to {name}", name=self.member.name)
         if just_lost and not connection.peer.leads:
-            self._events.peer_absent(self._member.name)
-        self._events.peer_up(self._member.name, connection.peer)
+            self._events.peer_absent(self.member.name)
+        self._events.peer_up(self.member.name, connection.peer)
 
     def _lost(self) -> None:
         self.connection = None
-        self._logger.info("lost the connection to {name}", name=self._member.name)
-        self._events.peer_lost(self._member.name)
+        self._logger.info("lost the connection to {name}", name=self.member.name)
+        self._events.peer_lost(self.member.name)
         # An attempt at once tells a crash from a cut connection.
         self._just_lost = True
         self.dial()
@@ -214,16 +248,17 @@ class _Peer:
         met = self._handshake.peer if self._handshake is not None else None
         leads = met is not None and met.leads
         if just_lost and not leads and failure.check(*_ABSENT):
-            self._events.peer_absent(self._member.name)
+            self._events.peer_absent(self.member.name)
         self._wait()
+        self._unreached(self.member.name)
 
     def _note_refusal(self, reason: str, tell: Callable[..., None]) -> None:
         if reason != self._refusal:
             self._refusal = reason
             tell(
                 "{name} at {address} is not met: {reason}",
-                name=self._member.name,
-                address=self._member.address,
+                name=self.member.name,
+                address=self.member.address,
                 reason=reason,
             )
 

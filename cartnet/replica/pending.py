@@ -76,6 +76,16 @@ class Proposals:
             self._in_log[index] = (term, answered, since)
         self.waiting.clear()
 
+    def appended(self, index: int, term: int) -> Deferred[Any]:
+        """Wait for an entry that was put into the log past those that wait."""
+        answered: Deferred[Any] = Deferred()
+        now = self._clock.seconds()
+        if index in self._in_log:
+            self._of_lost_office.setdefault(index, []).append(self._in_log[index])
+        self._in_log[index] = (term, answered, now)
+        self._deadlines.append((now + self._timeout, answered))
+        return answered
+
     def applied(self, entries: Iterable[Applied]) -> None:
         """Entries have been applied: tell whoever proposed for their indexes."""
         if not self._in_log:

@@ -10,6 +10,8 @@ import msgspec
 from cartnet.consensus.log import Log
 from cartnet.consensus.messages import Life
 from cartnet.consensus.raft import Raft
+from cartnet.consensus.rosters import Rosters
+from cartnet.replica.changing import Changing
 from cartnet.replica.driver import Driver
 from cartnet.replica.formation import Formation
 from cartnet.replica.meeting import Meeting
@@ -39,6 +41,7 @@ class Parts:
     meeting: Meeting
     upgrading: Upgrading
     office: Office
+    changing: Changing
     report: Report
     scrubber: Scrubber
 
@@ -75,6 +78,8 @@ def recover(
         Life(recovered.file_id, recovered.starts, identity.incarnation),
         recovered.founders,
         recovered.lives,
+        recovered.epoch,
+        (recovered.mark or 0) if membership.group.vacant else recovered.mark,
     )
     upgrading = Upgrading(
         membership,
@@ -100,7 +105,11 @@ def recover(
         logger,
         surroundings.failed_by,
     )
-    office = Office(membership, driver, seams.clock, logger)
+    address_of = meeting.contacts.address
+    office = Office(membership, driver, address_of, seams.clock, logger)
+    changing = Changing(
+        membership, driver, formation, upgrading, address_of, office.not_leader, logger
+    )
     report = Report(
         membership,
         driver,
@@ -122,15 +131,17 @@ def recover(
         surroundings.failed_by,
         logger,
     )
-    return Parts(driver, meeting, upgrading, office, report, scrubber)
+    return Parts(driver, meeting, upgrading, office, changing, report, scrubber)
 
 
 def _raft(
     recovered: Recovered, membership: Membership, seams: Seams, *, checked: bool
 ) -> Raft:
+    rosters = Rosters(membership.first_roster(recovered.founders), *recovered.rosters)
     return Raft(
         membership.name,
-        membership.group.preference,
+        rosters.latest.voters,
+        rosters=rosters,
         ticks=membership.ticks,
         random=seams.random,
         log=Log(

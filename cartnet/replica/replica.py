@@ -39,7 +39,7 @@ from cartnet.shop.tables import Tables
 from cartnet.storage.digest import is_damage
 from cartnet.storage.owner import StartError
 from cartnet.storage.syncs import SyncFailed
-from cartnet.wire.arguments import ReadCopy
+from cartnet.wire.arguments import AddReplica, ReadCopy, RemoveReplica
 from cartnet.wire.definitions import decode_arguments
 from cartnet.wire.hello import NotYet
 
@@ -58,7 +58,7 @@ if TYPE_CHECKING:
     from cartnet.shop.store import Store
     from cartnet.storage.storage import Recovered, Storage
     from cartnet.storage.transaction import Admitted
-    from cartnet.wire.arguments import Supervise, TakeCopy
+    from cartnet.wire.arguments import Arguments, Supervise, TakeCopy
     from cartnet.wire.hello import Identity
     from cartnet.wire.requests import Request
 
@@ -207,6 +207,7 @@ class Replica:
         )
         parts.driver.resume()
         parts.meeting.start()
+        self.regrouped()
         self._ticker.start()
         parts.scrubber.start()
         if self._started is not None:
@@ -288,6 +289,7 @@ class Replica:
     def _tick(self, count: int) -> None:
         parts = self._whole
         parts.driver.tick(count)
+        parts.changing.tick()
         parts.meeting.tick()
         self._ticks_unreported += count
         if self._ticks_unreported >= REPORT_TICKS:
@@ -363,6 +365,13 @@ class Replica:
 
     def file_admitted(self, admitted: Admitted) -> None:
         self._whole.meeting.file_admitted(admitted)
+        self._whole.changing.tell()
+
+    def regrouped(self) -> None:
+        parts = self._whole
+        self._log_time.regroup(parts.driver.raft.voters)
+        parts.meeting.regrouped()
+        parts.changing.tell()
 
     def standing(self) -> None:
         self._whole.report.standing()
@@ -448,7 +457,8 @@ class Replica:
             case Heartbeat(clock_ms=now_ms) if now_ms:
                 self._log_time.told(now_ms)
             case HeartbeatReply(clock_ms=wall_ms) if wall_ms:
-                self._log_time.heard(sender, wall_ms)
+                if sender in self._whole.driver.raft.voters:
+                    self._log_time.heard(sender, wall_ms)
         self._whole.meeting.peer_message(sender, message)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
@@ -467,9 +477,21 @@ class Replica:
                     raise Refused("forbidden", "only for members of the cluster")
                 decoded = decode_arguments(request.call, request.args, trusted=True)
                 return self._copy(cast("TakeCopy", decoded))
+            case "members" | "add_replica" | "remove_replica":
+                return self._members(
+                    decode_arguments(request.call, request.args, trusted=caller.trusted)
+                )
             case _:
                 self._running()
                 return self._calls.call(request, caller)
+
+    def _members(self, asked: Arguments) -> Deferred[Any]:
+        changing = self._running().changing
+        if isinstance(asked, AddReplica):
+            return changing.add(asked.name, asked.address)
+        if isinstance(asked, RemoveReplica):
+            return changing.remove(asked.name)
+        return succeed(changing.seats())
 
     def _copy(self, asked: TakeCopy) -> Deferred[object]:
         driver = self._running().driver

@@ -80,7 +80,7 @@ class Report:
     def status(self) -> Status:
         """All that is known; it costs some calls of the file system."""
         raft = self._raft
-        digests, driver = raft.digests, self._driver
+        digests, driver, roster = raft.digests, self._driver, raft.applied_roster
         return Status(
             name=self._membership.name,
             address=self._membership.address,
@@ -108,6 +108,7 @@ class Report:
             awaited=self._upgrading.awaited,
             speaks=versions.NEWEST,
             ahead_seconds=self.ahead_seconds if raft.leads else 0,
+            removed=roster.index > 0 and self._membership.was_removed(raft.name, roster),
         )
 
     def heartbeat(self) -> Heartbeat:
@@ -117,7 +118,9 @@ class Report:
 
     @property
     def _role(self) -> Role:
-        return _ROLES[type(self._raft.role)] if self._raft.admitted else "learner"
+        raft = self._raft
+        votes = raft.admitted and raft.name in raft.voters
+        return _ROLES[type(raft.role)] if votes or raft.leads else "learner"
 
     def _lags(self) -> tuple[Lag, ...]:
         raft = self._raft
@@ -131,6 +134,7 @@ class Report:
                 raft.log.last_index - progress[voter].match_index,
             )
             for voter in raft.others
+            if voter in raft.rosters.latest.members
         )
 
     @property

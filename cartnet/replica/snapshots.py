@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.consensus.messages import Roster
     from cartnet.consensus.raft import Output, Raft
     from cartnet.storage.snapshot import Snapshot
     from cartnet.storage.storage import Storage
@@ -47,6 +48,7 @@ class _Taking:
     founders: dict[str, str]
     digest: str
     version: int
+    roster: Roster | None
     part: int = 0
     staging: bool = False
     complete: bool = False
@@ -188,6 +190,7 @@ class Snapshots:
             founders=snapshot.founders,
             digest=snapshot.digest,
             version=snapshot.version,
+            roster=snapshot.roster,
         )
         self._tell(lambda raft: raft.send_snapshot_part(voter, part))
 
@@ -234,6 +237,7 @@ class Snapshots:
                 sent.founders,
                 sent.digest,
                 sent.version,
+                sent.roster,
             )
         if sent.part < taking.part:
             self._answer(taking)  # The answer was lost.
@@ -278,7 +282,7 @@ class Snapshots:
         def done(sound: bool) -> None:
             self._installing = None
             if sound:
-                raft.installed(taking.leader, taking.last_index, taking.last_term)
+                raft.installed(taking.leader, taking.last_index, taking.last_term, taking.roster)
                 installed(taking.last_index, taking.founders, taking.version)
                 return
             # The leader hears nothing: it sends the last part again, which may be all
@@ -297,6 +301,7 @@ class Snapshots:
             taking.founders,
             taking.digest,
             taking.version,
+            taking.roster,
         )
         put_in_place.addCallback(done).addErrback(self._failed)
         return True

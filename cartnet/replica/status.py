@@ -51,6 +51,7 @@ class Status(msgspec.Struct, frozen=True):
         is the first.
     :ivar ahead_seconds: where it leads, by how much log time is ahead of its group's
         clocks, most of which were wrong once.
+    :ivar removed: it is a member no more, and may be stopped.
     """
 
     name: str
@@ -80,6 +81,7 @@ class Status(msgspec.Struct, frozen=True):
     speaks: int = versions.FIRST
     waits: str | None = None
     ahead_seconds: int = 0
+    removed: bool = False
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

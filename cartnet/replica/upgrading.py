@@ -86,7 +86,7 @@ class Upgrading:
         if self.version == versions.NEWEST or not self._driver.raft.leads:
             return {}
         awaited = {}
-        for name in self._membership.group.names:
+        for name in sorted(self._driver.raft.rosters.latest.members):
             if name == self._membership.name:
                 continue
             speaks = self._formation.speaks(name)

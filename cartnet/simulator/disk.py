@@ -56,6 +56,7 @@ class SimulatedDisk:
     Each hook is added by somebody who takes it off again, and leaves others alone.
 
     :ivar files: what is on it.
+    :ivar marks: the epochs of the marks beside them; they outlast a :meth:`wipe`.
     :ivar before: hooks that are called with each statement before it runs; what one
         raises, the statement raises (a full disk, an error, :class:`Killed`).
     :ivar after: likewise, once it has run.
@@ -78,6 +79,7 @@ class SimulatedDisk:
         self.random = random
         self.speed = speed
         self.files: dict[Path, File] = {}
+        self.marks: dict[Path, int] = {}
         # Sets that keep their order.
         self.before: dict[Hook, None] = {}
         self.after: dict[Hook, None] = {}
@@ -121,6 +123,12 @@ class SimulatedDisk:
         worker = SimulatedWorker(self, self.files[path], read_only)
         self._workers[worker] = None
         return worker
+
+    def mark(self, path: Path, epoch: int) -> None:
+        self.marks[path] = epoch
+
+    def marked(self, path: Path) -> int | None:
+        return self.marks.get(path)
 
     def rest(self) -> None:
         """A job takes no time of anybody's."""

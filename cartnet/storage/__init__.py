@@ -11,6 +11,8 @@ Read in this order::
     transaction.py  what one commit holds
     reading_ahead.py  what the next commands will need, after a start
     owner.py        whose file it is
+    marks.py        beside a file: its group has changed its members
+    recovering.py   one file goes on for a group that has lost its majority
     folders.py      names that outlast a power cut
     lock.py         one process a file
     claims.py       before the reactor runs: may this replica have this file?

@@ -24,6 +24,7 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 from cartnet.limits import REST_SECONDS
+from cartnet.storage import marks
 from cartnet.storage.syncs import SyncWatch
 
 if TYPE_CHECKING:
@@ -99,6 +100,12 @@ class ThreadedDisk:
             assert path not in self._writers, "a file has one writer"
             self._writers[path] = worker
         return worker
+
+    def mark(self, path: Path, epoch: int) -> None:
+        marks.write(path, epoch)
+
+    def marked(self, path: Path) -> int | None:
+        return marks.read(path)
 
     def rest(self) -> None:
         """Threads share one interpreter: without a pause a count takes half of it."""

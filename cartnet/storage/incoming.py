@@ -17,6 +17,7 @@ from cartnet.storage.applying import upgrade
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from cartnet.consensus.messages import Roster
     from cartnet.seams import Cursor
     from cartnet.storage.transaction import Writer
 
@@ -78,6 +79,7 @@ class Incoming:
         expected_digest: str,
         version: int,
         check: Callable[[], None],
+        roster: Roster | None = None,
     ) -> bool:
         """Put the parts in place of the tables, and of the log.
 
@@ -109,6 +111,8 @@ class Incoming:
         writer.applied_index, writer.journal = last_index, None
         if founders:
             owner.save_founders(cursor, founders)
+        if roster is not None:
+            owner.save_roster(cursor, roster)
         forget(cursor)
         return True
 

@@ -274,6 +274,14 @@ def tail(cursor: Cursor, entries_max: int, bytes_max: int) -> tuple[Entry, ...]:
     return tuple(reversed(newest))
 
 
+def unapplied(cursor: Cursor) -> Iterator[Entry]:
+    """Give the entries that the tables do not hold.
+
+    :raises Damaged: an entry differs from what was written.
+    """
+    return _from(cursor, state(cursor).applied_index + 1)
+
+
 def term_runs(cursor: Cursor) -> tuple[tuple[int, int], ...]:
     """Return the first index of every term in the log, with that term.
 

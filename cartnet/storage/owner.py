@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet import __version__, versions
-from cartnet.consensus.messages import Life
+from cartnet.consensus.messages import Life, Roster
 from cartnet.storage.journal import Damaged, checksum
 
 if TYPE_CHECKING:
@@ -156,6 +156,26 @@ def save_founders(cursor: Cursor, counted: dict[str, str]) -> None:
     save(cursor, "founders", json.dumps(counted, sort_keys=True))
 
 
+def roster(meta: dict[str, str]) -> Roster | None:
+    """Return the last roster that was applied; None where the founders are it."""
+    kept = meta.get("roster")
+    return None if kept is None else msgspec.json.decode(kept, type=Roster)
+
+
+def save_roster(cursor: Cursor, applied: Roster) -> None:
+    """Keep a roster, in the transaction in which the tables reach its index."""
+    save(cursor, "roster", msgspec.json.encode(applied).decode())
+
+
+def epoch(meta: dict[str, str]) -> int:
+    """Return which recovery of its group the file goes on from; 0 for none."""
+    return int(meta.get("epoch", "0"))
+
+
+def save_epoch(cursor: Cursor, new: int) -> None:
+    save(cursor, "epoch", str(new))
+
+
 def count_start(cursor: Cursor) -> int:
     """A replica starts on the file: say how often that has been, this time included."""
     starts = int(read(cursor).get("starts", "0")) + 1
@@ -199,20 +219,13 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
             f"{path} belongs to {_who(*theirs)}, not to {_who(*ours)}: move it away, or"
             " change `data` in the configuration"
         )
-    if meta["members_hash"] != owner.members_hash and not _moved(meta, owner):
+    # A group that has not formed has nothing but addresses to know its members by.
+    if meta["members_hash"] != owner.members_hash and not founders(meta):
         raise StartError(
             f"{path} was made for other members of group {owner.group}:"
             f" {_difference(meta['members'], owner)}; restore the configuration, or"
             " move the databases of the whole group away to begin anew"
         )
-
-
-def _moved(meta: dict[str, str], owner: Owner) -> bool:
-    """Whether the members are who they were, and only elsewhere.
-
-    A group that has not formed has nothing but addresses to know its members by.
-    """
-    return founders(meta).keys() == dict(owner.members).keys()
 
 
 def _read_ours(cursor: Cursor, path: str) -> dict[str, str]:

@@ -24,6 +24,7 @@ from cartnet.storage import journal, owner, schema
 from cartnet.storage.scanning import chunks
 
 if TYPE_CHECKING:
+    from cartnet.consensus.messages import Roster
     from cartnet.seams import Cursor
 
 Rows = list[tuple[str, list[Row]]]
@@ -37,6 +38,7 @@ class Snapshot:
     :ivar founders: the file ids that counted then, by replica name.
     :ivar digest: of the tables.
     :ivar version: that the tables have.
+    :ivar roster: the last one that was applied then, if any.
     """
 
     last_index: int
@@ -44,6 +46,7 @@ class Snapshot:
     founders: dict[str, str]
     digest: str
     version: int
+    roster: Roster | None
     _file: IO[bytes]
     _ends: list[int]
 
@@ -73,7 +76,7 @@ def take(cursor: Cursor) -> Snapshot:
     last_term = base_term
     if last_index > base_index:
         last_term = journal.term_at(cursor, last_index)
-    founders = owner.founders(owner.read(cursor))
+    meta = owner.read(cursor)
     cursor.execute("SELECT digest FROM digest")
     (digest,) = cursor.fetchone()
     file = SpooledTemporaryFile(SNAPSHOT_MEMORY_BYTES_MAX)  # noqa: SIM115 # kept open
@@ -87,7 +90,7 @@ def take(cursor: Cursor) -> Snapshot:
         file.close()
         raise
     return Snapshot(
-        last_index, last_term, founders, digest, version(Tables(cursor)), file, ends
+        last_index, last_term, owner.founders(meta), digest, version(Tables(cursor)), owner.roster(meta), file, ends
     )
 
 

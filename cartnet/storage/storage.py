@@ -29,6 +29,7 @@ from cartnet.storage.folders import sync_folder
 from cartnet.storage.journal import Damaged
 from cartnet.storage.owner import Owner, StartError
 from cartnet.storage.reading_ahead import newest_sessions, read_some
+from cartnet.storage.recovering import rosters
 from cartnet.storage.transaction import (
     Applied,
     Fence,
@@ -44,7 +45,7 @@ from cartnet.storage.transaction import (
 )
 
 if TYPE_CHECKING:
-    from cartnet.consensus.messages import Entry, HardState, Life
+    from cartnet.consensus.messages import Entry, HardState, Life, Roster
     from cartnet.seams import Cursor, Disk, Worker
     from cartnet.shop.machine import Machine
     from cartnet.storage.lock import FileLock
@@ -81,6 +82,9 @@ class Recovered:
     :ivar founders: file ids of the group's first members by name; empty before.
     :ivar group_id: None until the machine has applied the group's first command.
     :ivar version: of the machine's tables.
+    :ivar rosters: the applied one, if one was, and those behind it in the log.
+    :ivar epoch: which recovery of its group it goes on from; 0 for none.
+    :ivar mark: the epoch of the mark beside it, None without one.
     """
 
     hard_state: HardState
@@ -97,6 +101,9 @@ class Recovered:
     starts: int = 1
     lives: dict[str, Life] = field(default_factory=dict)
     version: int = versions.FIRST
+    rosters: tuple[Roster, ...] = ()
+    epoch: int = 0
+    mark: int | None = None
 
 
 def _undecodable(reason: Failure) -> NoReturn:
@@ -147,6 +154,7 @@ class Storage:
         self.flushed_index = 0
         # How many writes in hand use the machine's objects; the reactor may not then.
         self._taking = 0
+        self._mark: int | None = None
         self._unread: list[str] = []
         self._incoming = incoming.Incoming()
         self._writer: Worker | None = None
@@ -201,6 +209,13 @@ class Storage:
         )
         begin = self._write_tables if takes else self._write
         return begin(interaction, sync=write.sync).addCallback(self._written)
+
+    def mark(self, epoch: int) -> Deferred[None]:
+        """Have a mark (:mod:`~cartnet.storage.marks`), ahead of all later writes."""
+        if self._mark is not None and self._mark >= epoch:
+            return succeed(None)
+        self._mark = epoch
+        return self._write(lambda _: self._disk.mark(self._path, epoch), sync=False)
 
     def _written(self, written: Written) -> Written:
         self.flushed_index = written.flushed_index
@@ -388,6 +403,7 @@ class Storage:
         founders: dict[str, str],
         expected_digest: str,
         version: int,
+        roster: Roster | None = None,
     ) -> Deferred[bool]:
         """Put the parts that have come in place of tables and log; synced.
 
@@ -403,10 +419,13 @@ class Storage:
             founders=founders,
             expected_digest=expected_digest,
             version=version,
+            roster=roster,
             check=self._check_goes_on,
         )
         # In a transaction of its own: what an unsound snapshot does is taken back.
         flushed = self.flush()
+        if roster is not None:
+            flushed.addCallback(lambda _: self.mark(0))
         installed = flushed.addCallback(
             lambda _: self._write_tables(install, sync=True)
         )
@@ -511,10 +530,14 @@ class Storage:
             starts=starts,
             lives=owner.lives(meta),
             version=group.version(tables),
+            rosters=rosters(cursor),
+            epoch=owner.epoch(meta),
+            mark=self._disk.marked(self._path),
         )
 
     def _open_reader(self, recovered: Recovered) -> Recovered:
         self.flushed_index = recovered.applied_index
+        self._mark = recovered.mark
         if not self._ending:
             self._reader = self._disk.open(self._path, read_only=True)
         return recovered

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import msgspec
 
-from cartnet.consensus.messages import Admission, Upgrade, group_command
+from cartnet.consensus.messages import Admission, Roster, Upgrade, group_command
 from cartnet.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, OBJECTS_UNWRITTEN_MAX
 from cartnet.shop import group
 from cartnet.shop.tables import Memory, NotInMemory, Tables
@@ -42,6 +42,7 @@ class Write(msgspec.Struct, frozen=True):
         Only what promises nothing (only effects, and what is compacted) may go
         without: effects are applied again from the log.
     :ivar founders: the file ids of the group's first members by name, or None.
+    :ivar epoch: that comes with the founders.
     :ivar lives: the lives of the other members that were met, or None.
     :ivar compact_through: entries up to this index go, which the tables must hold by
         the end of this write; 0 where none do.
@@ -56,6 +57,7 @@ class Write(msgspec.Struct, frozen=True):
     lives: dict[str, Life] | None = None
     compact_through: int = 0
     flush: bool = False
+    epoch: int = 0
 
     @property
     def uses_objects(self) -> bool:
@@ -333,6 +335,8 @@ def perform(
     writer.journal = after, end
     if write.founders is not None:
         owner.save_founders(cursor, write.founders)
+    if write.epoch:
+        owner.save_epoch(cursor, write.epoch)
     if write.lives is not None:
         owner.save_lives(cursor, write.lives)
     if write.compact_through:
@@ -442,6 +446,9 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
             owner.admit(writer.cursor, name, file_id)
             effects.admitted.append(Admitted(entry.term, name, file_id))
             effects.flush = True  # It must not be done again.
+        case Roster() as roster:
+            owner.save_roster(writer.cursor, roster)
+            effects.flush = True
         case Upgrade():
             schema.keep(writer.cursor)
             effects.version = group.version(tables)

@@ -438,6 +438,19 @@ class ReadCopy(TakeCopy, frozen=True):
     part: Index
 
 
+class RemoveReplica(Arguments, frozen=True):
+    """Take a member out of the group."""
+
+    name: ReplicaName
+
+
+class AddReplica(Arguments, frozen=True):
+    """Make a replica a member of the group, under the next name."""
+
+    name: ReplicaName
+    address: ReplicaAddress
+
+
 class Supervise(Arguments, frozen=True):
     """A command for the supervisor of the process that runs this replica.
 

@@ -559,6 +559,9 @@ INTERNAL: Final = by_name(
     Call("watch_cart", arguments.Nothing, "replica"),
     Call("conservation", arguments.Nothing, "replica", reads=True),
     Call("supervise", arguments.Supervise, "replica"),
+    Call("members", arguments.Nothing, "replica", reads=True),
+    Call("add_replica", arguments.AddReplica, "replica"),
+    Call("remove_replica", arguments.RemoveReplica, "replica"),
     Call("take_copy", arguments.TakeCopy, "replica"),
     Call("read_copy", arguments.ReadCopy, "replica"),
 )

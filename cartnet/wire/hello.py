@@ -70,8 +70,11 @@ class Identity(
         empty before.
     :ivar met: the file ids, by replica name, of the other members that have answered
         its own dials since it started; empty once it says who the founders are.
-    :ivar group_id: the group's random id, null in the run in which it is founded.
+    :ivar group_id: the group's random id, null until it has applied that.
     :ivar leads: whether it leads its group.
+    :ivar address: where it listens, once its group has changed its members or it is to
+        join one: the other side may never have heard of it.
+    :ivar epoch: which recovery of its group it goes on from; 0 for none.
     :ivar speaks: of the other side, the newest version that it speaks; its challenge
         says it, so nobody puts it here before sending.
     """
@@ -90,6 +93,12 @@ class Identity(
     group_id: Name | None = None
     leads: bool = False
     speaks: int = versions.FIRST
+    address: Name = ""
+    epoch: int = 0
+
+    def told_to(self, version: int) -> Identity:
+        """As much of it as one can read who speaks ``version``."""
+        return self if version >= versions.ROSTERS else replace(self, address="", epoch=0)
 
     @property
     def brief(self) -> Identity:
@@ -201,7 +210,7 @@ class Handshake:
         theirs = hello.hello
         if speaks is not None:
             theirs = replace(theirs, speaks=int(speaks[1]))
-        mine = self._identity()
+        mine = self._identity().told_to(theirs.speaks)
         if theirs.cluster != mine.cluster:
             raise HelloRefused(
                 f"cluster {shown(theirs.cluster)}, here {shown(mine.cluster)}"
@@ -247,7 +256,7 @@ class Handshake:
     def _answer_proof(self, theirs: Identity) -> bytes:
         if not _takes_more(theirs):
             return msgspec.json.encode(_Proof(self._proof_of("listener")))
-        more = msgspec.json.encode(self._identity())
+        more = msgspec.json.encode(self._identity().told_to(theirs.speaks))
         proof = self._proof_of("listener", more)
         return msgspec.json.encode(_Proof(proof, msgspec.Raw(more)))
 

@@ -122,6 +122,15 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(formation.new_file("c"), "c2")
         self.assertFalse(self.formation(a="a1", b="b0", c="c1").admitted)
 
+    def test_a_lost_file_and_a_lost_connection(self) -> None:
+        """Its acknowledgements may still come, by the connection that it has made."""
+        formation = self.formation(a="a1", b="b1", c="c1")
+        formation.met(identity("c", "c2"), answered=True)
+
+        formation.lost("c")
+
+        self.assertFalse(formation.counts("c"))
+
     def test_an_old_copy(self) -> None:
         """A member that starts as often as before, or less often, has an old copy: it
         does not count, nor is it brought up to date as if its file were new."""

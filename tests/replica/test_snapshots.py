@@ -52,6 +52,7 @@ class SlowDisk:
 
     def __init__(self) -> None:
         self.disk = InlineDisk()
+        self.marked = self.disk.marked
         self.held = False
         self.waiting: deque[Callable[[], object]] = deque()
 
@@ -129,7 +130,7 @@ class Member:
         """What else a replica is told."""
 
     applied = installed = file_admitted = may_serve = disputed = standing = nothing
-    speaks = nothing
+    speaks = regrouped = nothing
 
 
 class SnapshotTests(SynchronousTestCase):

@@ -12,7 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
 from cartnet.consensus.log import Log
-from cartnet.consensus.messages import Entry, Life
+from cartnet.consensus.messages import Entry, Life, Roster
+from cartnet.consensus.rosters import Rosters
 from cartnet.errors import Refused
 from cartnet.replica.formation import Formation
 from cartnet.replica.membership import Membership
@@ -38,6 +39,7 @@ class Leader:
     def __init__(self) -> None:
         self.raft = self
         self.log = Log()
+        self.rosters = Rosters(Roster(dict.fromkeys("abc", ""), (), 3, 0))
         self.proposed: list[tuple[bytes, Deferred[Any]]] = []
 
     def propose(self, payload: Any) -> Deferred[Any]:

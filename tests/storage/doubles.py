@@ -16,6 +16,7 @@ from cartnet.shop.answers import Assigned
 from cartnet.shop.layout import stored
 from cartnet.shop.state import Group
 from cartnet.shop.tables import Tables
+from cartnet.storage import marks
 from cartnet.storage.database import library
 from cartnet.storage.storage import Owner, Storage
 
@@ -121,6 +122,12 @@ class InlineDisk:
         )
         self.workers.append(worker)
         return worker
+
+    def mark(self, path: Path, epoch: int) -> None:
+        marks.write(path, epoch)
+
+    def marked(self, path: Path) -> int | None:
+        return marks.read(path)
 
     def rest(self) -> None:
         """There is one thread."""

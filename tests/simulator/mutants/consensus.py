@@ -69,9 +69,9 @@ def _(replace: Replace) -> None:
         self.installing = True
         return True
 
-    def installed(self: Any, sender: str, last_index: int, last_term: int) -> None:
+    def installed(self: Any, sender: str, last_index: int, *more: Any) -> None:
         self.commit_index = min(self.commit_index, last_index - 1)
-        former(self, sender, last_index, last_term)
+        former(self, sender, last_index, *more)
 
     replace(Follower, "_consider_snapshot", consider)
     replace(Raft, "begins_install", begins)
