@@ -41,6 +41,7 @@ from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
+from cartnet.topology.book import Book
 
 if TYPE_CHECKING:
     from twisted.application.service import IService
@@ -138,7 +139,9 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     return service
 
 
-def secured(configuration: Configuration, seams: Seams, name: str) -> Seams:
+def secured(
+    configuration: Configuration, seams: Seams, name: str, book: Book | None = None
+) -> Seams:
     """Have ``name`` speak TLS with the cluster's replicas, where that is wanted.
 
     :raises StartError: its certificate is of no use.
@@ -155,7 +158,7 @@ def secured(configuration: Configuration, seams: Seams, name: str) -> Seams:
             f" tls_authority are of no use to {name}: {error}"
         ) from None
     network = SecureNetwork(
-        seams.network, credentials, configuration.topology, seams.clock
+        seams.network, credentials, book or Book(configuration.topology), seams.clock
     )
     return replace(seams, network=network, edge=credentials)
 
@@ -249,6 +252,7 @@ def group_clients(
     seams: Seams,
     name: str,
     purpose: Purpose = "client",
+    book: Book | None = None,
 ) -> dict[str, GroupClient]:
     """A client of every group, by the group's name; ``name`` is who calls."""
     return {
@@ -260,6 +264,7 @@ def group_clients(
             name,
             configuration.timing.request_timeout,
             purpose,
+            book,
         )
         for group in configuration.topology.groups
     }
@@ -289,13 +294,16 @@ class Replicas:
         groups: DatabaseGroups | None = None,
         reactor: Any = None,
         checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
+        book: Book | None = None,
     ) -> None:
         """
         :param reactor: what connects to webhooks and mail servers, if there are any.
         :param hasher: of passwords; argon2id by default.
         :param groups: where a database has the groups' objects: what answers for them.
         :param checked_first_bytes: with a larger file a replica starts unchecked.
+        :param book: the process's; by default they share one of their own.
         """
+        self._book = book or Book(plan.configuration.topology)
         self._checked_first_bytes = checked_first_bytes
         self._reactor = reactor
         self._groups = groups
@@ -351,7 +359,7 @@ class Replicas:
         group = configuration.topology.group_of(name)
         logger = self._logger(name, lambda: replica.term)
         gate = Gate(name, self._seams.clock, logger)
-        seams = gated(secured(configuration, self._seams, name), gate)
+        seams = gated(secured(configuration, self._seams, name, self._book), gate)
         membership = Membership(
             cluster=configuration.topology.cluster,
             group=group,
@@ -370,7 +378,7 @@ class Replicas:
             seams.token_bytes,
             self._checked_first_bytes,
         )
-        clients = group_clients(configuration, seams, name)
+        clients = group_clients(configuration, seams, name, book=self._book)
         catalogue = Catalogue(clients[configuration.topology.inventory.name])
         replica = Replica(
             membership,

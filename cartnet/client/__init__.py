@@ -10,4 +10,5 @@ Read in this order::
     link.py     one proven connection to one member, shared by all calls
     dial.py     how such a connection is made
     watch.py    a feed that survives its sources
+    finding.py  asks the groups who their members are by now
 """

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from cartnet.client.link import Link
     from cartnet.client.watch import Arguments
     from cartnet.seams import Seams
+    from cartnet.topology.book import Book
     from cartnet.topology.groups import Group
     from cartnet.wire.hello import Purpose
 
@@ -62,6 +63,7 @@ class GroupClient:
     :param name: who calls, for the other side's log: a replica's name or a tool's.
     :param request_timeout: seconds a call is tried for, unless it says otherwise.
     :param purpose: what for (:class:`cartnet.wire.hello.Identity`).
+    :param book: says who the members are by now; without one they never change.
     """
 
     def __init__(
@@ -73,13 +75,14 @@ class GroupClient:
         name: str,
         request_timeout: float,
         purpose: Purpose = "client",
+        book: Book | None = None,
     ) -> None:
         self.group = group
         self._clock = seams.clock
         self._random = seams.random
         self._request_timeout = request_timeout
         self._members = Members(
-            group, seams, dialler(seams, cluster, secrets, name, group, purpose)
+            group, seams, dialler(seams, cluster, secrets, name, group, purpose), book
         )
         self._under_way = 0
         # In the order in which they came; dicts, since sets have none.
@@ -238,9 +241,9 @@ class GroupClient:
         :param timeout: seconds for connection and answer together.
         :raises Refused: the member's own refusal; ``unavailable`` if it cannot be
             reached; ``timeout`` if it did not answer.
-        :raises KeyError: if the group has no such member.
+        :raises KeyError: if the group never had such a member.
         """
-        link = self._members.links[name]
+        link = self._members.link_to(name)
         seconds = self._request_timeout if timeout is None else timeout
         deadline = self._clock.seconds() + seconds
         if not await self._members.reach_member(link, deadline):

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
     from cartnet.client.dial import Dial
     from cartnet.seams import Seams
+    from cartnet.topology.book import Book, Seats
     from cartnet.topology.groups import Group
     from cartnet.wire.replies import Reply
 
@@ -55,9 +56,12 @@ class Members:
     """Keeps a link to each member that is used, and finds the one that leads.
 
     :ivar ids: the request ids of this group, used by everyone who sends.
+    :ivar links: to the members as they are known now, by name.
     """
 
-    def __init__(self, group: Group, seams: Seams, dial: Dial) -> None:
+    def __init__(
+        self, group: Group, seams: Seams, dial: Dial, book: Book | None = None
+    ) -> None:
         self.ids = count(1)
         self._group = group
         self._clock = seams.clock
@@ -68,6 +72,12 @@ class Members:
             name: Link(group.member(name), dial, seams.clock, self)
             for name in group.preference
         }
+        # With those that are no members any more, or not yet.
+        self._known = dict(self.links)
+        self._leaving: list[Link] = []
+        self._dial = dial
+        self._book = book
+        self._seats: Seats | None = None
         self._for_leader: list[Waiter] = []
         self._for_any: list[Waiter] = []
         self._for_member: dict[str, list[Waiter]] = {}
@@ -77,6 +87,10 @@ class Members:
         self._sweeping: IDelayedCall | None = None
         self._swept_at = 0.0
         self._stopped = False
+        self._unwatch = None
+        if book is not None:
+            self._unwatch = book.watch(partial(self._renew, book))
+            self._renew(book)
 
     @property
     def leader(self) -> str | None:
@@ -87,7 +101,7 @@ class Members:
         """The proven link that a call goes by: the leader's, or for stale reads any."""
         leader = self._belief.leader
         if leader is not None:
-            link = self.links[leader]
+            link = self._known[leader]
             if link.connected:
                 return link
         if stale:
@@ -95,6 +109,49 @@ class Members:
                 if link.connected:
                     return link
         return None
+
+    def link_to(self, name: str) -> Link:
+        """The link to a replica, be it a member or not.
+
+        :raises KeyError: if none of that name was ever heard of.
+        """
+        return self._known[name]
+
+    # --- Members that change -----------------------------------------------------
+
+    def _renew(self, book: Book) -> None:
+        group = book.topology.group(self._group.name)
+        former, seats = self._seats, book.seats(group.name)
+        if seats is None or seats is former or not group.members:
+            return
+        self._group, self._seats = group, seats
+        for member in group.members:
+            if member.name not in self._known:
+                self._known[member.name] = Link(member, self._dial, self._clock, self)
+            self._known[member.name].member = member
+        # Learners last: they may have nothing to read yet.
+        names = sorted(group.preference, key=lambda name: name in group.learners)
+        self._leaving += [one for one in self.links.values() if one.name not in names]
+        self.links = {name: self._known[name] for name in names}
+        if self._leaving:
+            self.watch_time()
+        if seats.epoch > (former.epoch if former else 0):
+            # Whoever was taken for the leader may be of the majority that was given up.
+            self._belief = Belief()
+            if former is not None:
+                for link in list(self._known.values()):
+                    link.drop()
+
+    def _let_go(self) -> None:
+        """Close the links to removed members once they owe nothing: feeds move on."""
+        for link in list(self._leaving):
+            if not link.attempts:
+                self._leaving.remove(link)
+                link.drop()
+
+    def _doubt(self) -> None:
+        if self._book is not None:
+            self._book.doubt(self._group.name)
 
     # --- Waiting -----------------------------------------------------------------
 
@@ -178,7 +235,7 @@ class Members:
     # --- What links say ----------------------------------------------------------
 
     def link_proven(self, link: Link, leads: bool) -> None:
-        if leads:
+        if leads and link.name in self.links:
             self._belief.claims(link.name, None, self._clock.seconds())
         for waiter in self._for_member.pop(link.name, ()):
             waiter.ready.callback(True)
@@ -196,6 +253,8 @@ class Members:
             if leader_address in (member.address, member.name):
                 named = member.name
         self._belief.denies(name, named, self._clock.seconds())
+        if leader_address and named is None:
+            self._doubt()
 
     # --- The search for a leader -------------------------------------------------
 
@@ -214,6 +273,7 @@ class Members:
                 link.connect()
             elif link.probed_at is None:
                 self._probe(link)
+        self._doubt()
 
     def _probe(self, link: Link) -> None:
         link.probed_at = self._clock.seconds()
@@ -251,13 +311,14 @@ class Members:
         held = now - self._swept_at > SWEEP_SECONDS + PROBE_SECONDS
         self._expire(now)
         self._release_all()
+        self._let_go()
         busy = bool(
             self._for_leader
             or self._for_any
             or self._for_slot
             or any(self._for_member.values())
         )
-        for link in list(self.links.values()):
+        for link in list(self._known.values()):
             if link.attempts or link.probed_at is not None:
                 busy = True
                 self._sweep_link(link, now, held)
@@ -287,6 +348,8 @@ class Members:
             if timer is not None and timer.active():
                 timer.cancel()
         self._search = self._sweeping = None
-        for link in self.links.values():
+        if self._unwatch is not None:
+            self._unwatch()
+        for link in self._known.values():
             link.stop()
         self._expire(float("inf"))

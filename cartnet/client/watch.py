@@ -72,8 +72,8 @@ class Watch:
         self._on_event = on_event
         self._on_state = on_state
         self._on_end = on_end
-        self._links = list(members.links.values())
-        random.shuffle(self._links)
+        self._random = random
+        self._links: list[Link] = []
         self._turn = 0
         self._link: Link | None = None
         self._request_id = 0
@@ -84,6 +84,9 @@ class Watch:
 
     def start(self) -> None:
         """Look for a source; :class:`~cartnet.client.group.GroupClient` calls it."""
+        if {*self._links} != {*self._members.links.values()}:
+            self._links = list(self._members.links.values())
+            self._random.shuffle(self._links)
         link = self._links[self._turn % len(self._links)]
         self._turn += 1
         deadline = self._clock.seconds() + CONNECT_SECONDS_MAX

@@ -380,9 +380,8 @@ def check_places(configuration: Configuration) -> None:
             )
 
     for group in configuration.topology.groups:
-        section = f"shard:{group.name}" if group.kind == "shard" else group.kind
         for member in group.members:
-            user = f"[{section}] replicas = {member.address!r} ({member.name})"
+            user = f"[{group.section}] replicas = {member.address!r} ({member.name})"
             take(*split(member.address), user)
     for section, text in (
         ("console", configuration.console_listen),

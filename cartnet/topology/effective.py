@@ -39,10 +39,8 @@ def to_ini(configuration: Configuration) -> str:
         },
     }
     for group in configuration.topology.groups:
-        section = f"shard:{group.name}" if group.kind == "shard" else group.kind
-        addresses = " ".join(member.address for member in group.members)
         # Where a database has the objects there are none.
-        sections[section] = {"replicas": addresses or None}
+        sections[group.section] = {"replicas": group.line or None}
     sections["console"] = {
         "listen": configuration.console_listen or "none",
         "metrics_token": SET if configuration.metrics_token else None,

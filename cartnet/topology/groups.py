@@ -4,16 +4,17 @@ from __future__ import annotations
 
 import hashlib
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
+from string import digits
 from typing import Final, Literal
-
-from cartnet.topology.address import lexical
 
 Kind = Literal["balancer", "shard", "inventory"]
 
 BALANCERS: Final = "lb"
 INVENTORY: Final = "it"
+VACANT: Final = "-"
+"""In a line of addresses: the place of a replica that was removed."""
 
 
 @dataclass(frozen=True)
@@ -26,11 +27,43 @@ class Member:
 
 @dataclass(frozen=True)
 class Group:
-    """One replicated log and its replicas, in the configuration's order."""
+    """One replicated log and its replicas, in the configuration's order.
+
+    :ivar vacant: the names of the places without a replica; none is given again.
+    :ivar learners: those members that have no vote yet, which only a log can say.
+    """
 
     name: str
     kind: Kind
     members: tuple[Member, ...]
+    vacant: tuple[str, ...] = ()
+    learners: tuple[str, ...] = ()
+
+    @property
+    def places(self) -> int:
+        """How many names have been given."""
+        return len(self.members) + len(self.vacant)
+
+    def name_at(self, place: int) -> str:
+        """The name of a place, counted from 0."""
+        return replica_names(self.name, self.kind, place + 1)[place]
+
+    @property
+    def section(self) -> str:
+        """What the configuration's section for it is called."""
+        return f"shard:{self.name}" if self.kind == "shard" else self.kind
+
+    @property
+    def line(self) -> str:
+        """What stands behind ``replicas =`` in that section."""
+        addresses = {member.name: member.address for member in self.members}
+        names = replica_names(self.name, self.kind, self.places)
+        return " ".join(addresses.get(name, VACANT) for name in names)
+
+    @property
+    def voters(self) -> tuple[str, ...]:
+        """The names of those members that make majorities."""
+        return tuple(name for name in self.names if name not in self.learners)
 
     def member(self, name: str) -> Member:
         """Look a member up by its name.
@@ -50,8 +83,8 @@ class Group:
     @cached_property
     def preference(self) -> tuple[str, ...]:
         """The members' names in the lexical order of their addresses (L2)."""
-        names = {member.address: member.name for member in self.members}
-        return tuple(names[address] for address in lexical(names))
+        ordered = sorted(self.members, key=lambda member: member.address)
+        return tuple(member.name for member in ordered)
 
     @cached_property
     def members_hash(self) -> str:
@@ -67,10 +100,21 @@ def replica_names(group_name: str, kind: Kind, count: int) -> tuple[str, ...]:
     return tuple(f"{stem}{index}" for index in range(count))
 
 
+def place_of(replica_name: str) -> int:
+    """The place that a replica's name stands for: 2 for ``s1r2``."""
+    return int(replica_name.removeprefix(replica_name.rstrip(digits)))
+
+
 def group_of_addresses(name: str, kind: Kind, addresses: tuple[str, ...]) -> Group:
     """Make a group whose replicas are named by their position in ``addresses``."""
     names = replica_names(name, kind, len(addresses))
-    return Group(name, kind, tuple(map(Member, names, addresses)))
+    places = list(map(Member, names, addresses))
+    return Group(
+        name,
+        kind,
+        tuple(each for each in places if each.address != VACANT),
+        tuple(each.name for each in places if each.address == VACANT),
+    )
 
 
 @dataclass(frozen=True)
@@ -89,6 +133,11 @@ class Topology:
             if group.name == name:
                 return group
         raise KeyError(name)
+
+    def having(self, group: Group) -> Topology:
+        """The same, with ``group`` in place of the one of its name."""
+        groups = (group if each.name == group.name else each for each in self.groups)
+        return replace(self, groups=tuple(groups))
 
     @property
     def balancers(self) -> Group:

@@ -42,15 +42,11 @@ def regrouped(
         refuse("--port", str(wanted.port), "with --role shard needs --shard")
     address = _own_address(wanted.host, wanted.port, wanted.peers)
     group = _group(kinds[0], shard, address, wanted.peers)
-    topology = configuration.topology
-    groups = tuple(
-        group if each.name == group.name else each for each in topology.groups
-    )
     name = next(each.name for each in group.members if each.address == address)
     for replica in wanted.replicas:
         if replica != name:
             refuse("--replica", replica, f"--port and --peers make this one {name}")
-    return replace(configuration, topology=replace(topology, groups=groups)), name
+    return replace(configuration, topology=configuration.topology.having(group)), name
 
 
 def _own_address(host: str | None, port: int, peers: tuple[str, ...]) -> str:

@@ -45,8 +45,8 @@ if TYPE_CHECKING:
     )
 
     from cartnet.seams import Edge, Network
+    from cartnet.topology.book import Book
     from cartnet.topology.configuration import Tls
-    from cartnet.topology.groups import Topology
 
 
 class Credentials:
@@ -136,21 +136,17 @@ class SecureNetwork:
         self,
         network: Network,
         credentials: Credentials,
-        topology: Topology,
+        book: Book,
         clock: IReactorTime,
     ) -> None:
         self._network = network
         self._credentials = credentials
-        self._names = {
-            member.address: member.name
-            for group in topology.groups
-            for member in group.members
-        }
+        self._book = book
         self._clock = clock
         self._clear_until: dict[str, float] = {}
 
     def client(self, address: str) -> IStreamClientEndpoint:
-        endpoint, name = self._network.client(address), self._names.get(address)
+        endpoint, name = self._network.client(address), self._book.name_at(address)
         clear = self._clock.seconds() < self._clear_until.get(address, 0.0)
         if name is None or clear:
             return endpoint
