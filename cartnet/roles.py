@@ -22,6 +22,7 @@ from twisted.logger import Logger
 from cartnet.beside import beside_inventory, link_mail
 from cartnet.calls.catalogue import Catalogue
 from cartnet.calls.passwords import Argon2Hasher, Hasher, Passwords
+from cartnet.client.finding import Finding, tell_differences
 from cartnet.client.group import GroupClient
 from cartnet.consensus.timing import Ticks
 from cartnet.limits import (
@@ -41,7 +42,9 @@ from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
+from cartnet.supervisor.seating import Seating
 from cartnet.topology.book import Book
+from cartnet.wire.verbs import RUN_REPLICA
 
 if TYPE_CHECKING:
     from twisted.application.service import IService
@@ -74,7 +77,8 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     except OSError as error:
         raise _no_log(error) from None
     bare = outside(reactor, plan.interfaces)
-    seams = secured(configuration, bare, (*plan.replicas, "console")[0])
+    book = Book(configuration.topology)
+    seams = secured(configuration, bare, (*plan.replicas, "console")[0], book)
     logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(seams.in_thread, logs.tail)
     groups: DatabaseGroups | None = None
@@ -97,7 +101,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         # A dozen writer threads hand the interpreter to each other and to the reactor:
         # each hand-over waits for this long.
         sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
-        replicas = Replicas(plan, bare, logs, groups=groups, reactor=reactor)
+        replicas = Replicas(plan, bare, logs, groups=groups, reactor=reactor, book=book)
         supervisor = replicas.supervisor = InProcess(
             seams.clock,
             configuration.topology,
@@ -110,14 +114,22 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         )
 
     def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:
-        return groups.clients if groups else group_clients(configuration, seams, name)
+        if groups is not None:
+            return groups.clients
+        return group_clients(configuration, seams, name, book=book)
 
-    seen = dict(clients("admin"))
-    if groups is not None:
+    asked = group_clients(configuration, seams, "admin", book=book)
+    seen: Mapping[str, GroupClient | LocalClient] = asked
+    if groups is None:
+        tell_differences(book, configuration.source, logger)
+        finding = Finding(book, asked, seams.clock)
+        reactor.callWhenRunning(finding.start)
+        reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
+    else:
         # Other processes' balancers are asked how they are.
         balancers = configuration.topology.balancers.name
-        seen[balancers] = group_clients(configuration, seams, "admin")[balancers]
-    cluster = cluster_view(plan, seams, supervisor, seen)
+        seen = {**groups.clients, balancers: asked[balancers]}
+    cluster = cluster_view(plan, seams, supervisor, seen, book)
     console = make_console(plan, reactor, seams, cluster, clients, logger)
     process = Process(
         plan,
@@ -206,18 +218,23 @@ def cluster_view(
     seams: Seams,
     supervisor: Supervisor,
     clients: Mapping[str, GroupClient | LocalClient],
+    book: Book,
 ) -> Cluster:
     """What the admin line sees: every replica, wherever it runs."""
+
+    def run_command(name: str) -> str:
+        options = plan.options(name) if name in book.filed.names else ()
+        return " ".join([RUN_REPLICA, name, *options])
+
     return Cluster(
         seams.clock,
         seams.network,
-        plan.configuration.topology,
+        book,
+        Seating(plan, book, clients),
         supervisor,
         clients,
-        lambda name: " ".join(
-            ["twistd -n --pidfile= cartnet --replica", name, *plan.options(name)]
-        ),
-        group_clients(plan.configuration, seams, "admin", "supervisor"),
+        run_command,
+        group_clients(plan.configuration, seams, "admin", "supervisor", book),
         chaos=plan.configuration.chaos,
     )
 

@@ -12,12 +12,13 @@ from cartnet.errors import Refused
 from cartnet.limits import STOCK_MAX
 from cartnet.shop.answers import Inventory
 from cartnet.wire.shown import one_line
-from cartnet.wire.verbs import CONTROLS, VERBS
+from cartnet.wire.verbs import CONTROLS, RUN_REPLICA, VERBS
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
 
     from cartnet.replica.status import Status
+    from cartnet.supervisor.seating import Changed
     from cartnet.topology.groups import Topology
 
 
@@ -48,6 +49,9 @@ class Commanded(Protocol):
     def topology(self) -> Topology: ...
 
     @property
+    def everyone(self) -> Topology: ...
+
+    @property
     def inventory(self) -> InventoryClient: ...
 
     async def statuses(self) -> Sequence[Status]: ...
@@ -61,6 +65,10 @@ class Commanded(Protocol):
     async def heal_all(self) -> Sequence[str]: ...
 
     async def transfer(self, group: str, target: str, /) -> None: ...
+
+    async def add_replica(self, group: str, address: str, /) -> Changed: ...
+
+    async def remove_replica(self, name: str, /) -> Changed: ...
 
 
 class Commands:
@@ -87,6 +95,14 @@ class Commands:
             case ["transfer", group, name]:
                 await self._cluster.transfer(group, name)
                 return _done(f"transferred {group} to {name}")
+            case ["add-replica", group, address]:
+                added = await self._cluster.add_replica(group, address)
+                then = f"start it on its host: {RUN_REPLICA} {added.name}"
+                return _changed(f"added {added.name} at {address}", added, then)
+            case ["remove-replica", name]:
+                removed = await self._cluster.remove_replica(name)
+                then = f"stop it, and delete {name}.db"
+                return _changed(f"removed {name}", removed, then)
             case ["status"]:
                 return await self._status(None)
             case ["status", what]:
@@ -109,10 +125,11 @@ class Commands:
 
     async def _list(self) -> Reply:
         statuses = await self._cluster.statuses()
-        return Reply(tuple(listed(statuses)), statuses)
+        outside = {*self._cluster.everyone.names} - {*self._cluster.topology.names}
+        return Reply(tuple(listed(statuses, outside)), statuses)
 
     async def _status(self, what: str | None) -> Reply:
-        topology = self._cluster.topology
+        topology = self._cluster.everyone
         if what is None:
             statuses = await self._cluster.statuses()
         elif what in topology.names:
@@ -128,7 +145,7 @@ class Commands:
 
     async def _of_one(self, name: str) -> list[Status]:
         # Its whole group is asked: an ex-leader is only known by the one after it.
-        group = self._cluster.topology.group_of(name).name
+        group = self._cluster.everyone.group_of(name).name
         statuses = await self._cluster.group_statuses(group)
         return [status for status in statuses if status.name == name]
 
@@ -203,6 +220,16 @@ def _help(about: list[str]) -> Reply:
 
 def _done(text: str) -> Reply:
     return Reply((text,), text)
+
+
+def _changed(done: str, changed: Changed, then: str) -> Reply:
+    lines = (
+        done,
+        f"put this into [{changed.section}] of the configuration, on every host:",
+        f"replicas = {changed.replicas}",
+        f"then {then}",
+    )
+    return Reply(lines, changed)
 
 
 def _bad_stock(quantity: str) -> Refused:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
 from cartnet import versions
@@ -34,17 +34,21 @@ def _database(status: Status) -> str:
     return f"the database {answers}"
 
 
-def listed(statuses: Sequence[Status]) -> list[str]:
+def listed(statuses: Sequence[Status], outside: Collection[str] = ()) -> list[str]:
     """One line a replica; of one that is not alive nothing is known.
 
     Whoever leads a group that serves nobody leads its log alone: that is said, too. So
     is whom a leader waits for before its group can speak the newest version.
+
+    :param outside: those whom only the configuration names.
     """
-    return columns([_row(status) for status in statuses])
+    return columns([_row(status, status.name in outside) for status in statuses])
 
 
-def _row(status: Status) -> list[str]:
+def _row(status: Status, outside: bool) -> list[str]:
     row = [status.name, status.address, status.state]
+    if status.removed or outside:
+        return [*row, "removed" if status.removed else "not added"]
     if status.waits is not None:
         return [*row, f"waits for its disk: {status.waits}"]
     if status.state != "alive":
@@ -69,6 +73,8 @@ def _row(status: Status) -> list[str]:
 def detailed(status: Status) -> list[str]:
     """All that is known of a replica."""
     lines = [f"{status.name}  {status.address}  {status.state}"]
+    if status.removed:
+        lines.append("  removed from its group")
     if status.waits is not None:
         lines.append(f"  waits for its disk: {status.waits}")
     if status.state != "alive":

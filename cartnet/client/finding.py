@@ -15,9 +15,31 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
+    from twisted.logger import Logger
 
     from cartnet.client.group import GroupClient
     from cartnet.topology.book import Book
+
+
+def tell_differences(book: Book, source: str, logger: Logger) -> None:
+    """Log each line once that the configuration ``source`` should have, and had not."""
+    told = {group.name: group.line for group in book.filed.groups}
+
+    def changed() -> None:
+        for group in book.topology.groups:
+            if group.line != told[group.name]:
+                told[group.name] = group.line
+                logger.info(
+                    "the members of {group} are {names} now; in {source} that is"
+                    " [{section}] replicas = {line}",
+                    group=group.name,
+                    names=" ".join(group.names),
+                    source=source,
+                    section=group.section,
+                    line=group.line,
+                )
+
+    book.watch(changed)
 
 
 class Finding:

@@ -235,7 +235,7 @@ class Members:
     # --- What links say ----------------------------------------------------------
 
     def link_proven(self, link: Link, leads: bool) -> None:
-        if leads and link.name in self.links:
+        if leads and link.name in self._group.voters:
             self._belief.claims(link.name, None, self._clock.seconds())
         for waiter in self._for_member.pop(link.name, ()):
             waiter.ready.callback(True)
@@ -290,7 +290,8 @@ class Members:
             return  # Not fit to answer at the moment, hence not to lead.
         pulse = msgspec.json.decode(reply.ok, type=Pulse)
         now = self._clock.seconds()
-        if pulse.role == "leader":
+        # A learner that leads does so from before a recovery, or the book is behind.
+        if pulse.role == "leader" and link.name not in self._group.learners:
             self._belief.claims(link.name, pulse.term, now)
             self._wake()
         elif self._belief.leader == link.name:

@@ -232,7 +232,7 @@ class ConsoleCalls:
         await self._cluster.control(command, name)
         done = VERBS[command].past
         kind = cast("EventKind", VERBS[command].event or done)
-        group = self._cluster.topology.group_of(name).name
+        group = self._cluster.everyone.group_of(name).name
         self._observed.noted(kind, group, name, f"{name} was {done}", user)
         return {"done": f"{done} {name}"}
 

@@ -13,7 +13,7 @@ from cartnet.limits import COMMIT_WINDOW_SECONDS, DIGESTS_SEEN_MAX
 if TYPE_CHECKING:
     from cartnet.console.report import Digests, Quorum, Silence
     from cartnet.replica.status import Status
-    from cartnet.topology.groups import Group
+    from cartnet.topology.groups import Group, Topology
 
 
 class Groups:
@@ -21,9 +21,16 @@ class Groups:
 
     def __init__(self, groups: Iterable[Group]) -> None:
         groups = [*groups]
-        self._groups = [(group, _Pace(), _Equality(group)) for group in groups]
+        self._groups = [(group, _Pace(), _Equality()) for group in groups]
         # Where a database has the objects only balancers are left, each enough alone.
         self._alone = all(group.kind == "balancer" for group in groups)
+
+    def renew(self, topology: Topology) -> None:
+        """Go by the members that the groups have there."""
+        self._groups = [
+            (topology.group(group.name), pace, equality)
+            for group, pace, equality in self._groups
+        ]
 
     def look(self, statuses: Iterable[Status], now: float) -> tuple[GroupReport, ...]:
         """Put the groups together that have these replicas.
@@ -36,7 +43,7 @@ class Groups:
         return tuple(
             _put_together(
                 group,
-                1 if self._alone else len(group.members) // 2 + 1,
+                1 if self._alone else len(group.voters) // 2 + 1,
                 members.get(group.name, []),
                 now,
                 pace,
@@ -59,8 +66,8 @@ def _put_together(
     name, term = _office(statuses, alive, leader)
     commit = max([status.commit for status in alive], default=pace.last)
     # No majority counts a learner's file.
-    counting = sum(status.role != "learner" for status in alive)
-    digests, digest_index = equality.look(alive)
+    counting = sum(one.role != "learner" and one.name in group.voters for one in alive)
+    digests, digest_index = equality.look(alive, majority)
     version = _version(alive)
     return GroupReport(
         name=group.name,
@@ -70,7 +77,7 @@ def _put_together(
         members=group.names,
         alive=counting,
         majority=majority,
-        quorum=_quorum(counting, majority, len(group.members)),
+        quorum=_quorum(counting, majority, len(group.voters)),
         commit=commit,
         writes_per_second=pace.look(commit, now),
         write_p50_ms=leader.write_p50_ms if leader else None,
@@ -81,6 +88,7 @@ def _put_together(
         awaited={} if version == versions.NEWEST else _awaited(group, alive, leader),
         silence=_silence(alive, leader, name),
         ahead_seconds=leader.ahead_seconds if leader else 0,
+        learners=group.learners,
     )
 
 
@@ -187,12 +195,11 @@ class _Pace:
 class _Equality:
     """Whether those alive hold equal tables (S4): as far as their digests tell."""
 
-    def __init__(self, group: Group) -> None:
-        self._majority = len(group.members) // 2 + 1
+    def __init__(self) -> None:
         # Of each replica: since when it runs, its newest digests by index.
         self._seen: dict[str, tuple[float, dict[int, str]]] = {}
 
-    def look(self, alive: Sequence[Status]) -> tuple[Digests, int]:
+    def look(self, alive: Sequence[Status], majority: int) -> tuple[Digests, int]:
         """Compare what was recorded at equal indexes.
 
         ``equal`` takes a majority, ``differ`` any two. What a replica has recorded
@@ -219,7 +226,7 @@ class _Equality:
             ]
             if len(set(values)) > 1:
                 return "differ", index
-            if len(values) >= self._majority and not equal_index:
+            if len(values) >= majority and not equal_index:
                 equal_index = index
         if any(status.stopped is not None for status in alive):
             return "differ", equal_index

@@ -50,7 +50,6 @@ class Observer:
         self._clock: IReactorTime = seams.clock
         self._wall = seams.wall
         self._logger = logger
-        self._names = cluster.topology.names
         self._groups = Groups(
             [group for group in cluster.topology.groups if group.members]
         )
@@ -154,7 +153,7 @@ class Observer:
         self._again = False
         if watched:
             self._light.ask()
-        for name in self._names:
+        for name in self._cluster.topology.names:
             if name not in self._asked:
                 self._ask(name)
         if self._asked:
@@ -199,13 +198,16 @@ class Observer:
 
     def _put_together(self) -> ClusterReport:
         topology = self._cluster.topology
+        self._groups.renew(topology)
+        for removed in self._known.keys() - topology.names:
+            del self._known[removed]
         known = with_one_leader(list(self._known.values()))
         groups = self._groups.look(known, self._clock.seconds())
         self._timeline.look(known, groups)
         found = {status.name: status for status in known}
         statuses = [
             found.get(name) or not_alive(topology, name, "unreachable")
-            for name in self._names
+            for name in topology.names
         ]
         return ClusterReport(
             at=self._wall(),

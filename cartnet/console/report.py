@@ -48,6 +48,7 @@ class GroupReport(msgspec.Struct, frozen=True):
         from here; ``stopped``: an operator has to repair it.
     :ivar ahead_seconds: by how much log time, which sessions and keys go by, is ahead
         of the group's clocks.
+    :ivar learners: those of ``members`` that were added and have no vote yet.
     """
 
     name: str
@@ -68,6 +69,7 @@ class GroupReport(msgspec.Struct, frozen=True):
     awaited: dict[str, str]
     silence: Silence | None = None
     ahead_seconds: int = 0
+    learners: tuple[str, ...] = ()
 
 
 class ReplicaReport(Status, frozen=True):

@@ -8,4 +8,5 @@ Read in this order::
     child.py            such a process
     lifeline.py         how a child learns that its parent is gone
     cluster.py          every replica, whichever process runs it
+    seating.py          replicas are added and removed
 """

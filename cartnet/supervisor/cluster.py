@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 
     from cartnet.seams import Network
     from cartnet.supervisor.hosting import Supervisor
+    from cartnet.supervisor.seating import Changed, Seating
+    from cartnet.topology.book import Book
     from cartnet.topology.groups import Group, Topology
 
 
@@ -75,7 +77,6 @@ class Knock(Protocol):
 class Cluster:
     """What an operator sees of the cluster, and does to it.
 
-    :ivar topology: the groups and their members.
     :ivar chaos: whether replicas may be paused and isolated.
     """
 
@@ -83,7 +84,8 @@ class Cluster:
         self,
         clock: IReactorTime,
         network: Network,
-        topology: Topology,
+        book: Book,
+        seating: Seating,
         supervisor: Supervisor,
         groups: Mapping[str, GroupCalls],
         run_command: Callable[[str], str],
@@ -98,7 +100,8 @@ class Cluster:
         :param doors: a client of every group for ``supervise`` alone, which even a
             replica that hangs on purpose lets in; by default ``groups``.
         """
-        self.topology = topology
+        self._book = book
+        self._seating = seating
         self._clock = clock
         self._network = network
         self._supervisor = supervisor
@@ -107,6 +110,16 @@ class Cluster:
         self._clients = [*groups.values(), *(doors or {}).values()]
         self.chaos = chaos
         self._run_command = run_command
+
+    @property
+    def topology(self) -> Topology:
+        """The groups and their members, as they are known now."""
+        return self._book.topology
+
+    @property
+    def everyone(self) -> Topology:
+        """The same, and those whom only the configuration names: they may run."""
+        return self._book.everyone
 
     @property
     def here(self) -> Sequence[str]:
@@ -129,18 +142,25 @@ class Cluster:
 
         Of two that say that they lead a group the one with the higher term counts.
         """
-        asked = self.topology.names if names is None else names
+        asked = self.everyone.names if names is None else names
         found = await gatherResults(
             [Deferred.fromCoroutine(self._status(name)) for name in asked]
         )
-        return with_one_leader(found)
+        return with_one_leader(
+            [
+                msgspec.structs.replace(status, removed=True)
+                if self._book.is_removed(status.name)
+                else status
+                for status in found
+            ]
+        )
 
     async def group_statuses(self, group: str) -> list[Status]:
         """Ask the members of a group.
 
         :raises Refused: ``not_found`` if there is no such group.
         """
-        return await self.statuses(self._group(group).names)
+        return await self.statuses(self.everyone.group(self._group(group).name).names)
 
     async def leader(self, group: str) -> str | None:
         """Find the name of the replica that leads a group.
@@ -158,13 +178,15 @@ class Cluster:
 
     async def _own_word(self, name: str) -> Status:
         """Ask a replica, over its own port, how it is."""
+        # Taken first: it may be removed while it is waited for.
+        known = self.everyone
         answer = await self._answer(name)
         if answer is not None:
             return answer
         # What cannot be reached may be dead, or it hangs: an earlier connection that
         # was never answered is given up on just then.
         dead = await self._is_refused(name)
-        return not_alive(self.topology, name, "dead" if dead else "unreachable")
+        return not_alive(known, name, "dead" if dead else "unreachable")
 
     async def _answer(self, name: str) -> Status | None:
         """What a replica's own port says of it, None where it says nothing."""
@@ -175,7 +197,7 @@ class Cluster:
 
     async def _is_refused(self, name: str) -> bool:
         """Say whether nothing listens on a replica's port."""
-        endpoint = self._network.client(self.topology.member(name).address)
+        endpoint = self._network.client(self._book.address_of(name))
         connecting = endpoint.connect(Factory.forProtocol(Knock))
         try:
             await connecting.addTimeout(STATUS_SECONDS_MAX, self._clock)
@@ -267,6 +289,14 @@ class Cluster:
             await self._through_its_own_port("restart", name)
             await self._until(name, alive=True)
 
+    async def add_replica(self, group: str, address: str) -> Changed:
+        """See :meth:`Seating.add`; ``not_found`` if there is no such group."""
+        return await self._seating.add(self._group(group).name, address)
+
+    async def remove_replica(self, name: str) -> Changed:
+        """See :meth:`Seating.remove`."""
+        return await self._seating.remove(name)
+
     # --- Faults, and who leads -------------------------------------------------------
 
     async def inject(self, fault: Fault, name: str) -> None:
@@ -287,7 +317,7 @@ class Cluster:
         :raises Refused: ``forbidden`` where that is switched off.
         """
         require_chaos(self.chaos, "heal")
-        names = self.topology.names
+        names = self.everyone.names
         healed = await DeferredList(
             [Deferred.fromCoroutine(self.inject("heal", name)) for name in names],
             consumeErrors=True,
@@ -346,7 +376,7 @@ class Cluster:
         """Find a living replica of another name in the process that runs ``name``."""
         others = [
             other
-            for other in self.topology.names
+            for other in self.everyone.names
             if other != name and other not in self.here
         ]
         if not others:
@@ -372,7 +402,7 @@ class Cluster:
         """Say why nothing is heard of a replica."""
         if await self._is_refused(name):
             return Refused("conflict", f"{name} is {dead}")
-        address = self.topology.member(name).address
+        address = self._book.address_of(name)
         return Refused("unavailable", f"{name} at {address} does not answer")
 
     async def _until(self, name: str, *, alive: bool) -> None:
@@ -394,7 +424,8 @@ class Cluster:
         seconds: float,
         more: dict[str, Any] | None = None,
     ) -> msgspec.Raw:
-        group = self._doors[self.topology.group_of(via).name]
+        self._require(via)
+        group = self._doors[self.everyone.group_of(via).name]
         arguments = {"command": command, "replica": name, **(more or {})}
         asked = Deferred.fromCoroutine(
             group.call_member(via, "supervise", arguments, timeout=seconds)
@@ -405,7 +436,7 @@ class Cluster:
             raise Refused("timeout", f"{via} does not answer") from None
 
     def _require(self, name: str) -> None:
-        if name not in self.topology.names:
+        if name not in self.everyone.names:
             raise Refused("not_found", f"no replica is called {name}")
 
     def _group(self, name: str) -> Group:
@@ -418,7 +449,7 @@ class Cluster:
             ) from None
 
     def _nobody_starts(self, name: str) -> Refused:
-        address = self.topology.member(name).address
+        address = self._book.address_of(name)
         return Refused(
             "unavailable",
             f"no process that runs {name} answers; on the host of {address} run: "

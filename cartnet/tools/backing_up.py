@@ -15,6 +15,8 @@ from twisted.internet.task import deferLater
 
 from cartnet import versions
 from cartnet.console.pictures import NAME
+from cartnet.client.finding import Finding
+from cartnet.topology.book import Book
 from cartnet.errors import Refused
 from cartnet.replica.copies import Copy, Taken
 from cartnet.roles import group_clients
@@ -70,12 +72,7 @@ def run(
             made_at = _copy_database(configuration.engine, topology, writer)
         else:
             made_at = reacting.run(
-                lambda reactor: _copy_cluster(
-                    reacting.seams_among(configuration, reactor),
-                    configuration,
-                    writer,
-                    progress,
-                )
+                lambda reactor: _copy_cluster(reactor, configuration, writer, progress)
             )
         for picture in _pictures(configuration.picture_folder):
             writer.write_picture(picture)
@@ -103,13 +100,18 @@ def in_order(topology: Topology) -> tuple[Group, ...]:
 
 
 async def _copy_cluster(
-    seams: Seams, configuration: Configuration, writer: Writer, progress: Progress
+    reactor: Any, configuration: Configuration, writer: Writer, progress: Progress
 ) -> int:
-    clients = group_clients(configuration, seams, "backup")
+    book = Book(configuration.topology)
+    seams = reacting.seams_among(configuration, reactor, book)
+    clients = group_clients(configuration, seams, "backup", book=book)
+    finding = Finding(book, clients, seams.clock)
+    finding.start()
     try:
         for group in in_order(configuration.topology):
             await _copy_group(seams, clients[group.name], group, writer, progress)
     finally:
+        finding.stop()
         for client in clients.values():
             client.stop()
     return int(seams.wall())

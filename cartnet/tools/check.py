@@ -10,7 +10,9 @@ from cartnet.tools.check_files import (
     ReplicaFile,
     copies,
     counted,
+    current,
     opened,
+    voters,
 )
 from cartnet.tools.check_report import Progress, Report, count
 from cartnet.tools.check_shop import Settled
@@ -54,15 +56,20 @@ def _check(
     entries = compared = 0
     settled: dict[str, Settled] = {}
     for group in configuration.topology.groups:
-        members = [file for file in files if file.group == group]
+        members = current([one for one in files if one.group == group], report["files"])
         if not members:
             continue
+        report["files"].notes += [
+            f"{name}: a member that {configuration.source} lacks, so it is left out"
+            for name in voters(members)
+            if name not in group.names
+        ]
         progress(f"reading the logs of {group.name}")
         entries += check_logs.check(members, report)
         compared += check_states.check(members, report["S4"], progress)
         state, index = check_states.settled(members, report["S4"])
         end = max((file.last[1], file.last[0]) for file in members)[1]
-        majority = len(counted(members)) > len(group.members) // 2
+        majority = len(counted(members)) > len(voters(members)) // 2
         settled[group.name] = Settled(
             group.name, state.cursor, index, majority and index >= end
         )

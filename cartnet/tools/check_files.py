@@ -59,6 +59,18 @@ class ReplicaFile:
     def applied_index(self) -> int:
         return self.state.applied_index
 
+    @property
+    def epoch(self) -> int:
+        return owner.epoch(self.meta)
+
+    @property
+    def voters(self) -> tuple[str, ...]:
+        """Who makes the group's majorities, by what this file has applied."""
+        roster = owner.roster(self.meta)
+        if roster is None:
+            return tuple(owner.founders(self.meta)) or self.group.names
+        return tuple(name for name in roster.members if name not in roster.learners)
+
     def term_at(self, index: int) -> int | None:
         """Return the term of a log entry; None where the log has it not (any more)."""
         if index == self.base[0]:
@@ -180,8 +192,24 @@ def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | No
     )
 
 
+def current(files: Sequence[ReplicaFile], chapter: Chapter) -> list[ReplicaFile]:
+    """Return a group's files, but for those that a recovery has given up."""
+    epoch = max((file.epoch for file in files), default=0)
+    chapter.notes += [
+        f"{file.replica}: the file is from before a recovery, and is left out"
+        for file in files
+        if file.epoch < epoch
+    ]
+    return [file for file in files if file.epoch == epoch]
+
+
+def voters(files: Sequence[ReplicaFile]) -> tuple[str, ...]:
+    """Return who makes the majorities of a group, by the newest of its files."""
+    return max(files, key=lambda file: file.applied_index).voters
+
+
 def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
-    """Return the files of a group that hold what its replicas promised.
+    """Return the files of a group that hold what its voters promised.
 
     A file that replaced a lost one does so once it has been admitted.
     """
@@ -190,5 +218,8 @@ def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
         return []
     founders = owner.founders(newest.meta)
     return [
-        file for file in files if founders.get(file.replica) == file.meta["file_id"]
+        file
+        for file in files
+        if founders.get(file.replica) == file.meta["file_id"]
+        and file.replica in newest.voters
     ]

@@ -8,7 +8,7 @@ from itertools import combinations, groupby
 
 from cartnet.consensus.raft import NOBODY
 from cartnet.storage import journal
-from cartnet.tools.check_files import ReplicaFile, counted
+from cartnet.tools.check_files import ReplicaFile, counted, voters
 from cartnet.tools.check_report import Chapter, Report
 
 Row = tuple[int, int, bytes, bool]
@@ -35,7 +35,8 @@ def _check_terms(file: ReplicaFile, chapter: Chapter) -> None:
         chapter.wrong.append(
             f"{file.replica}: its term is {term}, its log reaches term {file.last[1]}"
         )
-    if vote not in (None, NOBODY, *file.group.names):
+    # A vote may be for a member that was added while this replica was away.
+    if vote not in (None, NOBODY) and not file.group.could_name(vote):
         chapter.wrong.append(
             f"{file.replica}: it voted for {vote}, who is no member in term {term}"
         )
@@ -138,7 +139,8 @@ def _check_durable(files: Sequence[ReplicaFile], chapter: Chapter) -> None:
         ]
         # A replica without a file, or with one that does not count yet, may be among
         # those who had it.
-        if len(group.members) - len(lacking) <= len(group.members) // 2:
+        size = len(voters(files))
+        if size - len(lacking) <= size // 2:
             chapter.wrong.append(
                 f"{group.name}: entry {index} is committed, but a majority lacks it:"
                 f" {', '.join(lacking)}"

@@ -15,6 +15,7 @@ from cartnet.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
 from cartnet.shop.layout import create
 from cartnet.shop.machine import machine_for
 from cartnet.shop.tables import Tables
+from cartnet.tools.check_files import voters
 from cartnet.storage import digest, journal
 from cartnet.storage.applying import apply, upgrade
 from cartnet.tools.check_files import ReplicaFile
@@ -55,7 +56,7 @@ def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) ->
             )
             group = files[0].group
             most = max(map(len, found.values()))
-            undecided = most < majority(len(group.members))
+            undecided = most < majority(len(voters(files)))
             chapter.wrong.append(
                 f"{group.name}: at index {index} {sides}"
                 + (

@@ -15,7 +15,7 @@ from cartnet.shop.layout import create
 from cartnet.shop.machine import machine_for
 from cartnet.storage import digest
 from cartnet.storage.database import library
-from cartnet.tools.check_files import counted, opened
+from cartnet.tools.check_files import counted, current, opened, voters
 from cartnet.tools.check_report import Chapter
 from cartnet.tools.check_states import settled
 from cartnet.tools.databases import connected
@@ -50,11 +50,12 @@ def read(
     for name, copy in copies.items():
         progress(f"copying {name}")
         _copy(found[name], copy)
-    with opened(configuration, copies, chapter) as (files, _):
-        counting = counted(files)
-        if len(counting) < majority(len(group.members)):
+    with opened(configuration, copies, chapter) as (every, _):
+        files = current(every, chapter)
+        counting, size = counted(files), len(voters(files) if files else group.names)
+        if len(counting) < majority(size):
             raise ToolError(
-                f"{group.name}: {len(counting)} of {len(group.members)} files are in"
+                f"{group.name}: {len(counting)} of {size} files are in"
                 f" {configuration.data}, and a majority is needed: collect them in one"
                 " folder, and tell it with --data" + _listed(chapter)
             )

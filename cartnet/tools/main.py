@@ -50,7 +50,8 @@ RESTORE_DESCRIPTION = """\
 Make the files of all replicas from a backup, in the data folder, which must have none;
 or fill an empty database, where [cluster] engine names one. The configuration may have
 other addresses and other numbers of replicas, but needs the groups of the backup. Copy
-the files to the hosts of their replicas before you start any.
+the files to the hosts of their replicas before you start any. Stop all replicas of the
+former cluster first, removed ones too, or take another [cluster] name or secret.
 """
 
 

@@ -14,6 +14,7 @@ from cartnet.tools.failure import ToolError
 
 if TYPE_CHECKING:
     from cartnet.seams import Seams
+    from cartnet.topology.book import Book
     from cartnet.topology.configuration import Configuration
 
 ENDINGS: Final = (SIGINT, SIGTERM, SIGHUP)
@@ -54,7 +55,7 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
     return outcome[0]
 
 
-def seams_among(configuration: Configuration, reactor: Any) -> Seams:
+def seams_among(configuration: Configuration, reactor: Any, book: Book) -> Seams:
     """The outside world of a tool that asks replicas, as a console does.
 
     :raises ToolError: it cannot prove to them that it may.
@@ -65,6 +66,6 @@ def seams_among(configuration: Configuration, reactor: Any) -> Seams:
     from cartnet.storage.owner import StartError
 
     try:
-        return secured(configuration, outside(reactor), "console")
+        return secured(configuration, outside(reactor), "console", book)
     except StartError as error:
         raise ToolError(str(error)) from None

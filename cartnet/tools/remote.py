@@ -7,7 +7,7 @@ is reached by another way.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import NoReturn, TYPE_CHECKING, Any
 
 import msgspec
 
@@ -84,7 +84,7 @@ class WebCluster:
     """A cluster behind a console (:class:`cartnet.admin.commands.Commanded`)."""
 
     def __init__(self, web: Web, topology: Topology) -> None:
-        self.topology = topology
+        self.topology = self.everyone = topology
         self.inventory = WebInventory(web)
         self._web = web
 
@@ -119,9 +119,21 @@ class WebCluster:
             "POST", f"/cluster/groups/{_segment(group)}/transfer", {"to": target}
         )
 
+    async def add_replica(self, group: str, address: str) -> NoReturn:
+        raise _on_a_host()
+
+    async def remove_replica(self, name: str) -> NoReturn:
+        raise _on_a_host()
+
     async def control(self, verb: str, name: str) -> None:
         path = f"/cluster/replicas/{_segment(name)}/{verb}"
         await self._web.ask("POST", path)
+
+
+def _on_a_host() -> Refused:
+    return Refused(
+        "forbidden", "members are changed on a host of the cluster, without --url"
+    )
 
 
 async def command(

@@ -76,6 +76,10 @@ class Book:
             holder = self._names.get(address)
             if holder is None or self._claim(name) > self._claim(holder):
                 self._names[address] = name
+        return self.address_of(name)
+
+    def address_of(self, name: str) -> str:
+        """Where ``name`` is, or was last; empty where that is unknown."""
         return self._addresses.get(name, "")
 
     def _claim(self, name: str) -> tuple[bool, int]:
@@ -87,10 +91,9 @@ class Book:
 
     def is_removed(self, name: str) -> bool:
         """Say whether ``name`` is known to have been a member, and to be none now."""
-        place = place_of(name)
         return any(
-            self.filed.group(group).name_at(place) == name
-            and place < seats.places
+            self.filed.group(group).could_name(name)
+            and place_of(name) < seats.places
             and name not in seats.members
             for group, seats in self._seats.items()
         )

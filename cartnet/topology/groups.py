@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from dataclasses import dataclass, replace
 from functools import cached_property
 from string import digits
@@ -47,6 +48,11 @@ class Group:
     def name_at(self, place: int) -> str:
         """The name of a place, counted from 0."""
         return replica_names(self.name, self.kind, place + 1)[place]
+
+    def could_name(self, name: str) -> bool:
+        """Say whether ``name`` has the form of its replicas' names."""
+        stem = re.escape(self.name_at(0).removesuffix("0"))
+        return re.fullmatch(f"{stem}(0|[1-9][0-9]?)", name) is not None
 
     @property
     def section(self) -> str:

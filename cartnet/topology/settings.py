@@ -11,6 +11,7 @@ from typing_extensions import override
 
 from cartnet.limits import CONFIGURATION_ERROR_CHARACTERS_MAX
 from cartnet.topology.address import split
+from cartnet.topology.groups import VACANT
 from cartnet.topology.listening import listening
 
 KEYS: Final[dict[str, tuple[str, ...]]] = {
@@ -208,11 +209,13 @@ class Section:
         return value
 
     def addresses(self, key: str) -> tuple[str, ...]:
-        """One or more addresses ``host:port``, with blanks between them."""
+        """One or more addresses ``host:port``, with blanks between them; ``-`` keeps
+        the place of one that was removed."""
         addresses = tuple(self._values.get(key, "").split())
-        if not addresses:
+        given = [address for address in addresses if address != VACANT]
+        if not given:
             self.refuse(key, "expected one host:port or more, with blanks between them")
-        for address in addresses:
+        for address in given:
             try:
                 split(address)
             except ValueError as error:

@@ -5,6 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
+RUN_REPLICA: Final = "twistd -n --pidfile= cartnet --replica"
+"""What replies tell a person to type on a host, with a replica's name behind it."""
+
 
 @dataclass(frozen=True)
 class Verb:
@@ -34,7 +37,8 @@ _ALL: Final = (
         " does not count yet. Then come term, commit and applied index; `stopped` if"
         " its group serves no client until it is repaired; its group's version, and"
         " which members a leader waits for before the next one (see"
-        " [Upgrading](#upgrading))",
+        " [Upgrading](#upgrading)). `removed` and `not added` mark replicas that only"
+        " the configuration names",
         changes=False,
     ),
     Verb(
@@ -88,6 +92,16 @@ _ALL: Final = (
         "names the replica that leads a group",
         "The groups are `lb`, `s1`, ..., `it`",
         changes=False,
+    ),
+    Verb(
+        "add-replica GROUP HOST:PORT",
+        "gives a group another member, and tells its name",
+        "It votes once it has caught up; see [Changing members](members.md)",
+    ),
+    Verb(
+        "remove-replica NAME",
+        "takes a replica out of its group, for good",
+        "Alive or dead; its process is not stopped",
     ),
     Verb("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
     Verb("reset-inventory", "puts A, B and C back, 100 of each; other items go"),

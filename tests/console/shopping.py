@@ -84,7 +84,7 @@ class Cluster:
     """Replicas that do as they are told; what they were told is remembered."""
 
     def __init__(self, topology: Topology) -> None:
-        self.topology = topology
+        self.topology = self.everyone = topology
         self.told: list[tuple[str, str]] = []
 
     async def control(self, verb: str, name: str) -> None:

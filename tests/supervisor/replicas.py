@@ -19,6 +19,10 @@ from cartnet import versions
 from cartnet.errors import Refused
 from cartnet.replica.gate import Gate
 from cartnet.replica.status import Lag, Status
+from cartnet.supervisor.seating import Seating
+from cartnet.topology.book import Book
+from cartnet.topology.placement import Plan
+from cartnet.topology.configuration import Configuration
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
 from cartnet.topology.groups import Topology, group_of_addresses
@@ -286,12 +290,14 @@ def cluster_of(
     chaos: bool = True,
 ) -> Cluster:
     """The cluster as ``process`` sees it."""
+    book, groups = Book(topology()), dict.fromkeys(("lb", "s1", "it"), ports)
     return Cluster(
         clock,
         ports,
-        topology(),
+        book,
+        Seating(Plan(Configuration(topology()), ()), book, groups),
         process.supervisor,
-        dict.fromkeys(("lb", "s1", "it"), ports),
+        groups,
         run or (lambda name: f"twistd cartnet --replica {name}"),
         chaos=chaos,
     )

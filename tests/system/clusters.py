@@ -142,8 +142,11 @@ class Cluster:
         self.environment: dict[str, str] = {}
         self._started: list[str] = []
 
-    def configure(self, *, extra: str = "") -> None:
-        """Write the configuration; ``extra`` are its last lines."""
+    def configure(self, *, extra: str = "", places: int = 0) -> None:
+        """Write the configuration; ``extra`` are its last lines.
+
+        :param places: how many each group has, where replicas were removed.
+        """
         sections = ["[cluster]\nname = test\n"]
         sections.append(self.tls)
         if self._secret:
@@ -152,7 +155,8 @@ class Cluster:
             sections.append(f"engine = {self._engine}\n")
         for group in self.groups:
             section = {"lb": "balancer", "it": "inventory"}.get(group, f"shard:{group}")
-            mine = " ".join(self.addresses[name] for name in self.members(group))
+            taken = {int(one[-1]): self.addresses[one] for one in self.members(group)}
+            mine = " ".join(taken.get(at, "-") for at in range(places or len(taken)))
             sections.append(f"[{section}]\nreplicas = {mine}\n")
         listen = f"tcp:{self.admin_port}:interface=127.0.0.1"
         sections.append(f"[admin]\nlisten = {listen}\n{extra}")

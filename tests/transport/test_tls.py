@@ -23,6 +23,7 @@ from cartnet.replica.listener import Listener
 from cartnet.tools import certificates
 from cartnet.topology.configuration import Tls
 from cartnet.topology.groups import Group, Member, Topology
+from cartnet.topology.book import Book
 from cartnet.transport.dialing import Connection, dial
 from cartnet.transport.expiry import DAY_SECONDS, daily_look
 from cartnet.transport.listening import listen
@@ -133,7 +134,7 @@ class TlsTests(TestCase):
         network: Any = SocketNetwork(reactor)
         if credentials is not None:
             seams = outside(reactor)
-            network = SecureNetwork(network, credentials, self.topology, seams.clock)
+            network = SecureNetwork(network, credentials, Book(self.topology), seams.clock)
         self.network = network
         return self.again(name)
 

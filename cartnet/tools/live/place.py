@@ -10,6 +10,7 @@ from twisted.internet import error
 from twisted.internet.endpoints import connectProtocol
 from twisted.internet.protocol import Protocol
 
+from cartnet.client.finding import Finding
 from cartnet.roles import group_clients
 
 if TYPE_CHECKING:
@@ -17,6 +18,7 @@ if TYPE_CHECKING:
 
     from cartnet.client.group import GroupClient
     from cartnet.seams import Seams
+    from cartnet.topology.book import Book
     from cartnet.topology.configuration import Configuration
     from cartnet.wire.hello import Purpose
     from cartnet.workload.crowd import Hosts
@@ -25,18 +27,25 @@ if TYPE_CHECKING:
 class Place:
     """Hosts of a crowd (:class:`cartnet.workload.crowd.Hosts`)."""
 
-    def __init__(self, configuration: Configuration, seams: Seams, seed: int) -> None:
+    def __init__(self, configuration: Configuration, seams: Seams, seed: int, book: Book) -> None:
         self._configuration = configuration
         self._seams = seams
         self._seed = seed
         self._clients: dict[tuple[str, Purpose], dict[str, GroupClient]] = {}
+        self._book = book
+        self._finding = Finding(book, self.clients("members"), seams.clock)
+
+    def start(self) -> None:
+        """Follow the groups' members from now on."""
+        if self._configuration.engine is None:
+            self._finding.start()
 
     def clients(self, host: str, purpose: Purpose = "client") -> dict[str, GroupClient]:
         """Clients of all groups, by the groups' names."""
         known = self._clients.get((host, purpose))
         if known is None:
             known = group_clients(
-                self._configuration, self._seams, f"check {host}", purpose
+                self._configuration, self._seams, f"check {host}", purpose, self._book
             )
             if self._configuration.engine is not None:
                 # Nobody else answers for the other groups.
@@ -68,6 +77,7 @@ class Place:
 
     def stop(self) -> None:
         """Hang up, for good."""
+        self._finding.stop()
         for clients in self._clients.values():
             for client in clients.values():
                 client.stop()

@@ -11,6 +11,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 
+from cartnet.topology.book import Book
 from cartnet.errors import Refused
 from cartnet.tools.check_files import CannotCheck
 from cartnet.tools.check_report import count
@@ -67,12 +68,13 @@ class LiveRun:
         self._password = operator_password
         self._options = options
         self._progress = progress
-        self._seams = seams_among(configuration, reactor)
+        book = Book(configuration.topology)
+        self._seams = seams_among(configuration, reactor, book)
         self._clock = self._seams.clock
         token = self._seams.token_bytes
         share = Share.corner(f"check-{token(4).hex()}-", f" {token(12).hex()}")
         topology = configuration.topology
-        self._place = Place(configuration, self._seams, options.seed)
+        self._place = Place(configuration, self._seams, options.seed, book)
         demand = Demand(
             options.users, THINK_SECONDS, STOCK, operator_password, LOGINS, share
         )
@@ -106,6 +108,7 @@ class LiveRun:
         """
         # Who interrupts it gets a verdict on what was seen, and a clean shop.
         self._reactor.addSystemEventTrigger("before", "shutdown", self._interrupted)
+        self._place.start()
         try:
             await self._open()
             await self._shop()

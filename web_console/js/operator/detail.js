@@ -7,7 +7,7 @@ import { CommandButtons, NO_CHAOS } from "./commands.js";
 import { Log } from "./log.js";
 import { bytes, duration, milliseconds } from "./numbers.js";
 import { picture, stateLook } from "./pictures.js";
-import { sentence } from "./quorum.js";
+import { sentence, voters } from "./quorum.js";
 import { showState } from "./replicas.js";
 
 const LAG_SECONDS = 300;
@@ -97,7 +97,7 @@ export class Detail {
     const alive = replica.state === "alive";
     setText(this.role, alive
       ? `${replica.role} of ${group.name}, term ${replica.term}`
-      : `${group.name} has ${group.alive} of ${group.members.length} without it`);
+      : `${group.name} has ${group.alive} of ${voters(group)} without it`);
     this.stopped.hidden = !replica.stopped;
     setText(this.stopped, replica.stopped ? `${sentence(replica.stopped)}.` : "");
     this.commands.show(this.name);

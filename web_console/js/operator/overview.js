@@ -9,7 +9,7 @@ import { inDatabase } from "./model.js";
 import { milliseconds, rate } from "./numbers.js";
 import { picture } from "./pictures.js";
 import { quorumBar } from "./quorum_bar.js";
-import { groupName, sentence, standing } from "./quorum.js";
+import { groupName, sentence, standing, voters } from "./quorum.js";
 import { greatest, linePath } from "./scale.js";
 import { Entry, entryKey } from "./timeline.js";
 import { Topology } from "./topology.js";
@@ -214,10 +214,10 @@ class GroupCard {
     }
     setText(this.term, `term ${group.term}${
       group.version === null ? "" : ` · version ${group.version}`}`);
-    const bar = `${group.members.length} ${group.alive} ${group.majority}`;
+    const bar = `${voters(group)} ${group.alive} ${group.majority}`;
     if (this.bar.dataset.shown !== bar) {
       this.bar.dataset.shown = bar;
-      fill(this.bar, quorumBar(group.members.length, group.alive, group.majority));
+      fill(this.bar, quorumBar(voters(group), group.alive, group.majority));
     }
     setText(this.standing, standing(group));
     const tables = { equal: "equal", unknown: "not compared", differ: "differ" };

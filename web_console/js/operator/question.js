@@ -7,7 +7,7 @@ import { toast } from "../lib/toast.js";
 import { errorNotice } from "./error_notice.js";
 import { inDatabase } from "./model.js";
 import { quorumBar } from "./quorum_bar.js";
-import { effect, sentence } from "./quorum.js";
+import { effect, sentence, voters } from "./quorum.js";
 
 /** Each command's word and icon. */
 export const WORDS = {
@@ -92,7 +92,7 @@ export class Question {
     this.election.hidden = !will.election || alone;
     this.box.hidden = alone;
     setText(this.quorum, will.quorum);
-    fill(this.bar, quorumBar(group.members.length, will.after, group.majority));
+    fill(this.bar, quorumBar(voters(group), will.after, group.majority));
     this.box.className = `effect notice ${will.after < group.majority ? "bad" : "ok"}`;
     this.typing.hidden = !this.#loses;
     const grave = this.#loses || this.command === "kill";

@@ -37,6 +37,11 @@ export function groupName({ kind, name }) {
   return kind === "inventory" ? "the inventory" : name;
 }
 
+/** How many members of a group make its majorities: not those that are still joining. */
+export function voters({ members, learners = [] }) {
+  return members.length - learners.length;
+}
+
 /** A text that begins a sentence. */
 export function sentence(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);
@@ -57,8 +62,9 @@ export function effect(command, replica, group) {
   const lives = replica.state === "alive";
   const taken = TAKEN_AWAY.includes(command);
   let after = before;
-  if (lives && taken) after -= replica.role === "learner" ? 0 : 1;
-  else if (!lives && command !== "kill") after += 1;
+  const vote = replica.role === "learner" || group.learners?.includes(replica.name) ? 0 : 1;
+  if (lives && taken) after -= vote;
+  else if (!lives && command !== "kill") after += vote;
   return {
     after,
     loses: before >= group.majority && after < group.majority,
@@ -73,7 +79,7 @@ export function effect(command, replica, group) {
 
 function quorum(command, group, before, after) {
   const { majority, kind } = group;
-  const size = group.members.length;
+  const size = voters(group);
   const moment = command === "restart" && after < before;
   // Names of shards stay as they are: s1, not S1.
   const name = kind === "inventory" ? sentence(groupName(group)) : group.name;
@@ -91,9 +97,11 @@ function quorum(command, group, before, after) {
 /** In words how a group stands: the text beside its quorum bar. */
 export function standing(group) {
   const { alive, majority, members } = group;
-  if (alive < majority) return `no majority: ${alive} of ${members.length} alive`;
+  const size = voters(group);
+  if (alive < majority) return `no majority: ${alive} of ${size} alive`;
   if (alive === members.length) return `all ${alive} alive`;
+  if (alive === size) return `${alive} alive, ${members.length - size} joining`;
   const spare = alive - majority;
-  return `${alive} of ${members.length} alive, `
+  return `${alive} of ${size} alive, `
     + (spare ? `${spare} may still fail` : "none may fail now");
 }

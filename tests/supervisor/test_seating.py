@@ -1,0 +1,75 @@
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.errors import Refused
+from cartnet.supervisor.seating import Changed, Seating
+from cartnet.topology.book import Book
+from cartnet.topology.groups import place_of
+from cartnet.topology.placement import Plan
+from tests.topology.test_book import configured, seats
+
+
+class Leader:
+    """Of a shard at ``a:1`` and ``b:1``; it does whatever it is asked."""
+
+    def __init__(self) -> None:
+        self.places = {0: "a:1", 1: "b:1"}
+        self.index = 0
+        self.is_old = False
+
+    async def call(self, call: str, args: dict[str, str], resend: bool) -> bytes:
+        if self.is_old:
+            raise Refused("bad_request", f"there is no call {call}")
+        if call != "members":
+            self.places[place_of(args["name"])] = args.get("address", "-")
+            self.index += 1
+        return msgspec.json.encode(seats(" ".join(self.places.values()), self.index))
+
+
+class SeatingTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.leader: Any = Leader()
+
+    def seating(
+        self, line: str = "a:1 b:1", regrouped: str | None = None, **settings: Any
+    ) -> Seating:
+        configuration = replace(configured(line), **settings)
+        plan = Plan(configuration, (), regrouped=regrouped)
+        return Seating(plan, Book(configuration.topology), {"s1": self.leader})
+
+    def test_repeated(self) -> None:
+        """An address that was added keeps its name."""
+        seating = self.seating()
+        for _ in range(2):
+            added = self.successResultOf(seating.add("s1", "c:1"))
+            self.assertEqual(added, Changed("s1r2", "shard:s1", "a:1 b:1 c:1"))
+
+    def test_address_of_a_removed_one(self) -> None:
+        seating = self.seating()
+        self.successResultOf(seating.remove("s1r0"))
+        added = self.successResultOf(seating.add("s1", "a:1"))
+        self.assertEqual(added, Changed("s1r2", "shard:s1", "- b:1 a:1"))
+
+    def test_refusals(self) -> None:
+        """Each says why, and nothing has changed."""
+        for asked, why in (
+            (self.seating().add("s1", "c"), "has no port"),
+            (self.seating().add("s1", "localhost:7"), "the address of it0"),
+            (self.seating(secret=b"").add("s1", "c:1"), "[cluster] secret"),
+            (self.seating("a:1 b:1 c:1 d:1").add("s1", "d:1"), "s1r2 is next"),
+            (self.seating(regrouped="s1").add("s1", "c:1"), "--peers"),
+            (self.seating(engine="postgresql://x").remove("lb0"), "a database"),
+            (self.seating().remove("s1r01"), "no replica is called"),
+        ):
+            self.assertIn(why, str(self.failureResultOf(asked, Refused).value))
+        self.assertEqual(self.leader.index, 0)
+
+    def test_older_release(self) -> None:
+        self.leader.is_old = True
+        failure = self.failureResultOf(self.seating().add("s1", "c:1"), Refused)
+        self.assertIn("upgrade", str(failure.value))

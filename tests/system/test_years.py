@@ -1,0 +1,32 @@
+"""A short part of ``python -m tests.system.years``."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from tests.system.clusters import running
+from tests.system.years.hosts import GROUPS, Hosts
+from tests.system.years.people import People
+from tests.system.years.story import Story, cluster_lines
+
+
+class YearsTests(SynchronousTestCase):
+    def test_new_hosts_and_a_recovery(self) -> None:
+        """A cluster with TLS moves to other hosts while people shop and leaders die;
+        then it goes on from one host, and fences the two that come back."""
+        with running(Path(self.mktemp()), GROUPS) as cluster:
+            hosts = Hosts(cluster)
+            hosts.configure(cluster_lines("required"))
+            hosts.tool("certs", "certs")
+            hosts.open()
+            password = cluster.operator_password()
+            with closing(People(hosts.balancers, password)) as people:
+                people.open(1)
+                story = Story(hosts, people)
+                story.replace_every_host()
+                self.assertRegex(cluster.do("list"), r"(?m)^s1r0 +\S+ +dead +removed$")
+                story.recover()
+                self.assertIn("9 files of 9", story.end())

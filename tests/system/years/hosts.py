@@ -1,0 +1,154 @@
+"""Hosts that come and go: host n is one process with place n of every group."""
+
+from __future__ import annotations
+
+import json
+from itertools import cycle
+from typing import Any, Final
+
+from tests.system.clusters import Cluster, free_ports
+from tests.system.waiting import eventually
+
+GROUPS: Final = {"lb": 3, "s1": 3, "it": 3}
+STEMS: Final = {"lb": "lb", "s1": "s1r", "it": "it"}
+
+EXTRA: Final = "[timing]\nlog_kept = 100\n"
+"""A short log, so that new members need a snapshot."""
+
+LOOK_SECONDS: Final = 0.1
+
+
+class Hosts:
+    """Does what the manual tells an operator to, at the admin line of a console.
+
+    :ivar numbers: of the hosts whose replicas are members.
+    :ivar balancers: where shoppers go; it changes in place, as a name server would.
+    :ivar kills: how often a leader was killed.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.numbers = [0, 1, 2]
+        self.balancers = cluster.balancers
+        self.kills = 0
+        self._places = len(self.numbers)
+        self._victims = cycle(GROUPS)
+
+    def configure(self, lines: str | None = None) -> None:
+        """Write the configuration, with other ``lines`` in ``[cluster]`` if given."""
+        if lines is not None:
+            self.cluster.tls = lines
+        self.cluster.configure(extra=EXTRA, places=self._places)
+
+    def tool(self, *arguments: str) -> str:
+        """Run a tool that has to succeed; return what it says."""
+        done = self.cluster.tool(*arguments)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+    # --- processes --------------------------------------------------------------------
+
+    def open(self) -> None:
+        """Start all hosts and the console."""
+        for number in self.numbers:
+            self.start(number)
+        self._start_console()
+        self.wait_until_whole()
+
+    def start(self, number: int) -> None:
+        replicas = [f"--replica={stem}{number}" for stem in STEMS.values()]
+        self.cluster.start(f"host{number}", *replicas, "--admin", "none")
+
+    def _start_console(self) -> None:
+        self.cluster.start(
+            "console",
+            "--role=console",
+            f"--console=tcp:{self.cluster.console_port}:interface=127.0.0.1",
+            f"--admin=tcp:{self.cluster.admin_port}:interface=127.0.0.1",
+        )
+
+    def restart_each(self) -> None:
+        """Have one process after the other take the configuration and the release."""
+        for number in self.numbers:
+            self.cluster.stop(f"host{number}")
+            self.start(number)
+            self.wait_until_whole()
+        self.cluster.stop("console")
+        self._start_console()
+        self.wait_until_whole()
+
+    def kill_leader(self) -> None:
+        """Kill the host of a leader, each group's in turn, and start it again."""
+        number = int(self.cluster.wait_for_leader(next(self._victims))[-1])
+        self.cluster.kill(f"host{number}")
+        self.kills += 1
+        self.start(number)
+
+    def wait_until_whole(self) -> None:
+        """Wait until every group has a leader, and all who run follow it and vote."""
+        running = [n for n in self.numbers if f"host{n}" in self.cluster.processes]
+
+        def is_whole() -> bool:
+            self.cluster.check_running()
+            try:
+                listed = {each["name"]: each for each in self.ask("list")}
+            except OSError:
+                return False  # The console is starting.
+            for stem in STEMS.values():
+                group = [listed.get(f"{stem}{number}", {}) for number in running]
+                roles = sorted(each.get("role", "-") for each in group)
+                if roles != [*["follower"] * (len(group) - 1), "leader"]:
+                    return False
+                if len({each["leader"] for each in group}) > 1:
+                    return False
+            return True
+
+        eventually(is_whole, f"hosts {running} have whole groups", LOOK_SECONDS)
+
+    # --- members ----------------------------------------------------------------------
+
+    def ask(self, command: str) -> Any:
+        """Do an admin command, again while a group cannot; return its answer."""
+
+        def answered() -> Any:
+            answer = json.loads(self.cluster.do(f"json {command}"))
+            if error := answer.get("error"):
+                # A new leader has not heard of everybody yet.
+                early = "majority" in error["message"]
+                assert early or error["code"] in ("unavailable", "timeout"), error
+            return answer.get("ok")
+
+        return eventually(answered, command, LOOK_SECONDS)
+
+    def add(self) -> None:
+        """Add a host, and start it; it has yet to catch up."""
+        number = self._places
+        self._places += 1
+        for group, port in zip(STEMS, free_ports(len(STEMS)), strict=True):
+            name, address = f"{STEMS[group]}{number}", f"127.0.0.1:{port}"
+            self.cluster.addresses[name] = address
+            self._change(f"add-replica {group} {address}", name)
+        if "tls" in self.cluster.tls:
+            self.tool("certs", "certs")
+        self.numbers.append(number)
+        self.start(number)
+
+    def remove(self, number: int) -> None:
+        """Remove a host, alive or dead; then it is gone, with its databases."""
+        self.numbers.remove(number)
+        names = [f"{stem}{number}" for stem in STEMS.values()]
+        for name in names:
+            del self.cluster.addresses[name]
+            self._change(f"remove-replica {name}", name)
+        self.balancers[:] = self.cluster.balancers
+        if f"host{number}" in self.cluster.processes:
+            self.cluster.stop(f"host{number}")
+        for name in names:
+            (self.cluster.folder / "db" / f"{name}.db").unlink()
+
+    def _change(self, command: str, name: str) -> None:
+        changed = self.ask(command)
+        self.configure()
+        told = f"[{changed['section']}]\nreplicas = {changed['replicas']}\n"
+        assert changed["name"] == name, changed
+        assert told in (self.cluster.folder / "cartnet.ini").read_text(), changed

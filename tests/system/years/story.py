@@ -1,0 +1,168 @@
+"""What is done to the cluster, step by step, and what has to hold after."""
+
+from __future__ import annotations
+
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+from typing import Final
+
+from tests.system.clusters import running
+from tests.system.customers import Customer
+from tests.system.shoppers import Crowd
+from tests.system.waiting import eventually
+from tests.system.years.hosts import GROUPS, STEMS, Hosts
+
+SECRET: Final = "what the first hosts knew"
+NEW_SECRET: Final = "what the last hosts know"
+
+
+def cluster_lines(tls: str = "", secret: str = SECRET, other: str = "") -> str:
+    """What ``[cluster]`` says of secrets and TLS."""
+    lines = [f"secret = {secret}"]
+    if other:
+        lines.append(f"other_secret = {other}")
+    if tls:
+        lines += [
+            f"tls = {tls}",
+            "tls_certificate = certs/{replica}.pem",
+            "tls_key = certs/{replica}-key.pem",
+            "tls_authority = certs/authority.pem",
+        ]
+    return "".join(f"{line}\n" for line in lines)
+
+
+class Story:
+    """Each step begins and ends with three hosts that are well, or says otherwise."""
+
+    def __init__(self, hosts: Hosts, people: Crowd) -> None:
+        self._hosts = hosts
+        self._cluster = hosts.cluster
+        self._people = people
+
+    def _lose_leader(self) -> None:
+        self._hosts.kill_leader()
+        self._hosts.wait_until_whole()
+
+    def upgrade(self) -> None:
+        self._cluster.environment = {}
+        self._hosts.restart_each()
+        self._lose_leader()
+        self._cluster.wait_until_upgraded()
+
+    def switch_tls_on(self) -> None:
+        self._hosts.tool("certs", "certs")
+        for mode in ("offered", "required"):
+            self._hosts.configure(cluster_lines(mode))
+            self._hosts.restart_each()
+            self._lose_leader()
+
+    def back_up_and_restore(self) -> None:
+        """Another cluster gets every order that was answered before the backup."""
+        before = {one.name: set(one.orders) for one in self._people.shoppers}
+        file = str(self._cluster.folder / "shop.backup")
+        with ThreadPoolExecutor() as pool:
+            made = pool.submit(self._hosts.tool, "backup", "--with-credentials", file)
+            self._lose_leader()
+            made.result()
+        folder = self._cluster.folder / "restored"
+        with running(folder, dict.fromkeys(GROUPS, 1)) as restored:
+            done = restored.tool("restore", file)
+            assert done.returncode == 0, done.stderr
+            restored.start_all()
+            for user, orders in before.items():
+                with Customer(user, restored.balancers) as customer:
+                    customer.log_in()
+                    assert orders <= {each["id"] for each in customer.orders()}, user
+            restored.stop()
+            checked = restored.tool("check")
+            assert checked.returncode == 0, checked.stdout
+        shutil.rmtree(folder)
+
+    def grow_to_five(self) -> None:
+        """Five hosts go on without two of the first three."""
+        for _ in range(2):
+            self._hosts.add()
+            self._lose_leader()
+        away = self._hosts.numbers[:2]
+        self._cluster.kill(*(f"host{number}" for number in away))
+        self._people.shop_on()
+        for number in away:
+            self._hosts.start(number)
+        self._hosts.wait_until_whole()
+
+    def shrink_to_three(self) -> None:
+        for number in self._hosts.numbers[3:]:
+            self._hosts.remove(number)
+            self._lose_leader()
+
+    def replace_every_host(self) -> None:
+        """The first is dead by then. The console has never read of the new ones."""
+        dead, *living = self._hosts.numbers
+        self._cluster.kill(f"host{dead}")
+        self._hosts.add()
+        self._hosts.wait_until_whole()
+        self._hosts.remove(dead)
+        for number in living:
+            self._hosts.add()
+            self._lose_leader()
+            self._hosts.remove(number)
+        self._hosts.wait_until_whole()
+        url = f"http://127.0.0.1:{self._cluster.console_port}"
+
+        def shows_the_new() -> bool:
+            lines = self._hosts.tool("ctl", "--url", url, "list").splitlines()
+            return {line.split()[0] for line in lines} == {*self._cluster.addresses}
+
+        eventually(shows_the_new, "the console shows the new hosts alone")
+
+    def renew_certificates(self) -> None:
+        for path in (self._cluster.folder / "certs").iterdir():
+            if not path.name.startswith("authority"):
+                path.unlink()
+        self._hosts.tool("certs", "certs")
+        self._lose_leader()
+
+    def change_secret(self) -> None:
+        for secrets in ((SECRET, NEW_SECRET), (NEW_SECRET, SECRET), (NEW_SECRET,)):
+            self._hosts.configure(cluster_lines("required", *secrets))
+            self._hosts.restart_each()
+            self._lose_leader()
+
+    def recover(self) -> None:
+        """Two hosts are given up, and come back once the third has gone on alone."""
+        cluster, hosts = self._cluster, self._hosts
+        left, first, second = hosts.numbers
+        # One after the other: then the last has all, and any loss is a defect.
+        cluster.kill(f"host{first}")
+        self._people.shop_on()
+        for stem in STEMS.values():
+            self._wait_until_has(f"{stem}{left}", f"{stem}{second}")
+        cluster.kill(f"host{second}", f"host{left}")
+        for group, stem in STEMS.items():
+            hosts.tool("recover", group, "--from", f"{stem}{left}", "--yes")
+        hosts.start(left)
+        self._people.shop_on()
+        hosts.start(first)
+        hosts.start(second)
+        hosts.wait_until_whole()
+        fenced = {path.name for path in cluster.folder.glob("db/*.set-aside-?")}
+        assert fenced == {
+            f"{stem}{number}.db.set-aside-1"
+            for stem in STEMS.values()
+            for number in (first, second)
+        }, fenced
+        cluster.stop(f"host{left}")
+        self._people.shop_on()
+
+    def _wait_until_has(self, name: str, other: str) -> None:
+        def applied(replica: str) -> int:
+            return int(self._hosts.ask(f"status {replica}")[0]["applied"])
+
+        index = applied(other)
+        eventually(lambda: applied(name) >= index, f"{name} has what {other} had")
+
+    def end(self) -> str:
+        """Find all that was acknowledged, and stop; return what ``check`` says."""
+        self._people.verify()
+        self._cluster.stop()
+        return self._hosts.tool("check")
