@@ -21,6 +21,8 @@ Read in this order::
     backing_up.py     a running shop into one file
     restoring.py      and back
     backup_file.py    that file
+    recover.py    a group without a majority goes on from one file
+    recover_files.py  what each of its files knows
     copying.py    a whole shop from files into a database, or back
     copy_reading.py   a group's tables, out of its files
     copy_checking.py  whether copies of all groups are a shop

@@ -14,9 +14,8 @@ import msgspec
 from twisted.internet.task import deferLater
 
 from cartnet import versions
-from cartnet.console.pictures import NAME
 from cartnet.client.finding import Finding
-from cartnet.topology.book import Book
+from cartnet.console.pictures import NAME
 from cartnet.errors import Refused
 from cartnet.replica.copies import Copy, Taken
 from cartnet.roles import group_clients
@@ -26,6 +25,7 @@ from cartnet.tools import reacting
 from cartnet.tools.backup_file import Rows, Writer, written
 from cartnet.tools.check_report import count
 from cartnet.tools.failure import ToolError
+from cartnet.topology.book import Book
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -69,7 +69,7 @@ class ReplicaFile:
         roster = owner.roster(self.meta)
         if roster is None:
             return tuple(owner.founders(self.meta)) or self.group.names
-        return tuple(name for name in roster.members if name not in roster.learners)
+        return roster.voters
 
     def term_at(self, index: int) -> int | None:
         """Return the term of a log entry; None where the log has it not (any more)."""
@@ -107,7 +107,7 @@ def copies(
                 _hold(stack, path)
             for name, path in found.items():
                 progress(f"copying {name}")
-                _copy(path, Path(folder))
+                copy_database(path, Path(folder) / path.name)
         yield {name: Path(folder) / path.name for name, path in found.items()}
 
 
@@ -122,15 +122,18 @@ def _hold(stack: ExitStack, path: Path) -> None:
         raise CannotCheck(f"{error.filename}: {error.strerror}") from None
 
 
-def _copy(path: Path, folder: Path) -> None:
+def copy_database(path: Path, to: Path) -> None:
+    """Copy all parts of a database that nobody writes to, for this user alone."""
     try:
         for part in PARTS:
             source = path.with_name(path.name + part)
             if source.exists():
-                shutil.copyfile(source, folder / source.name)
+                copy = to.with_name(to.name + part)
+                copy.touch(mode=0o600)
+                shutil.copyfile(source, copy)
     except OSError as error:
         raise CannotCheck(
-            f"{path} cannot be copied to {folder}: {error.strerror}"
+            f"{path} cannot be copied to {to.parent}: {error.strerror}"
         ) from None
 
 

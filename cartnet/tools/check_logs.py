@@ -7,6 +7,7 @@ from heapq import merge
 from itertools import combinations, groupby
 
 from cartnet.consensus.raft import NOBODY
+from cartnet.consensus.rosters import rosters_in
 from cartnet.storage import journal
 from cartnet.tools.check_files import ReplicaFile, counted, voters
 from cartnet.tools.check_report import Chapter, Report
@@ -118,6 +119,10 @@ def _index(named: tuple[str, Row]) -> int:
     return named[1][0]
 
 
+def _is_changing(file: ReplicaFile) -> bool:
+    return any(rosters_in(journal.unapplied(file.cursor)))
+
+
 def _check_durable(files: Sequence[ReplicaFile], chapter: Chapter) -> None:
     """What is known to be committed must be in the logs of a majority."""
     group = files[0].group
@@ -140,7 +145,8 @@ def _check_durable(files: Sequence[ReplicaFile], chapter: Chapter) -> None:
         # A replica without a file, or with one that does not count yet, may be among
         # those who had it.
         size = len(voters(files))
-        if size - len(lacking) <= size // 2:
+        # While members change, it may be committed by the majority that is to come.
+        if size - len(lacking) <= size // 2 and not _is_changing(newest):
             chapter.wrong.append(
                 f"{group.name}: entry {index} is committed, but a majority lacks it:"
                 f" {', '.join(lacking)}"

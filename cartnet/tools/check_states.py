@@ -15,10 +15,9 @@ from cartnet.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
 from cartnet.shop.layout import create
 from cartnet.shop.machine import machine_for
 from cartnet.shop.tables import Tables
-from cartnet.tools.check_files import voters
 from cartnet.storage import digest, journal
 from cartnet.storage.applying import apply, upgrade
-from cartnet.tools.check_files import ReplicaFile
+from cartnet.tools.check_files import ReplicaFile, voters
 from cartnet.tools.check_report import Chapter, Progress
 
 Digests = dict[int, dict[str, list[str]]]

@@ -11,7 +11,16 @@ from cartnet import versions
 from cartnet.consensus.messages import HardState
 from cartnet.shop import layout
 from cartnet.shop.machine import machine_for
-from cartnet.storage import applying, claims, digest, incoming, journal, owner, schema
+from cartnet.storage import (
+    applying,
+    claims,
+    digest,
+    incoming,
+    journal,
+    marks,
+    owner,
+    schema,
+)
 from cartnet.storage.database import library
 from cartnet.storage.folders import sync_folder
 from cartnet.storage.owner import FILE_ID_BYTES, Owner, StartError
@@ -122,5 +131,8 @@ def put_in_place(
         _multiply(path, group, folder, token_bytes)
         path.unlink()
     for name in configuration.topology.names:
-        (folder / f"{name}.db").rename(configuration.data / f"{name}.db")
+        place = configuration.data / f"{name}.db"
+        # With the epoch of a former group's mark it could never join this one anew.
+        marks.mark_of(place).unlink(missing_ok=True)
+        (folder / place.name).rename(place)
     sync_folder(configuration.data)

@@ -54,6 +54,12 @@ the files to the hosts of their replicas before you start any. Stop all replicas
 former cluster first, removed ones too, or take another [cluster] name or secret.
 """
 
+RECOVER_DESCRIPTION = """\
+For a group most of whose replicas are gone for good. Stop the others, and collect their
+files in one folder. This shows what each file knows and what would be lost, asks, and
+makes one replica the group's only voter. The others begin anew when they meet it.
+"""
+
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a tool; give its exit status."""
@@ -171,6 +177,23 @@ def _parser() -> argparse.ArgumentParser:
     )
     tool.add_argument("file", type=Path, metavar="FILE")
     tool.set_defaults(run=_restore)
+
+    tool = tools.add_parser(
+        "recover",
+        parents=[common, data],
+        help="a group that has lost its majority goes on from one file",
+        description=RECOVER_DESCRIPTION,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    tool.add_argument("group", metavar="GROUP", help="lb, s1, ..., it")
+    tool.add_argument(
+        "--from",
+        dest="source",
+        metavar="NAME",
+        help="a replica, or a file [default: the sound one with the newest log]",
+    )
+    tool.add_argument("--yes", action="store_true", help="do not ask")
+    tool.set_defaults(run=_recover)
 
     tool = tools.add_parser(
         "config", parents=[common], help="the configuration in force"
@@ -412,6 +435,26 @@ def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
     finally:
         _progress("")
     sys.stdout.write(f"restored: {restored}\n")
+    return 0
+
+
+def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.tools import recover
+
+    group = recover.stopped_group(configuration, parsed.group)
+
+    def agrees() -> bool:
+        if parsed.yes:
+            return True
+        sys.stdout.write(f"To go ahead, type {group.name}: ")
+        sys.stdout.flush()
+        return sys.stdin.readline().strip() == group.name
+
+    now_ms = int(1000 * time.time())
+    for line in recover.run(
+        configuration, group, parsed.source, agrees, _progress, now_ms
+    ):
+        sys.stdout.write(f"{line}\n")
     return 0
 
 

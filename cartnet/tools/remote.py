@@ -7,7 +7,7 @@ is reached by another way.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import NoReturn, TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 import msgspec
 

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -8,7 +9,7 @@ from cartnet.console.groups import Groups, replica_reports
 from cartnet.console.report import GroupReport
 from cartnet.limits import COMMIT_WINDOW_SECONDS, DIGESTS_SEEN_MAX
 from cartnet.replica.status import Status
-from cartnet.topology.groups import group_of_addresses
+from cartnet.topology.groups import Topology, group_of_addresses
 from cartnet.versions import FIRST, NEWEST
 
 GROUP = group_of_addresses("s1", "shard", ("h:1", "h:2", "h:3"))
@@ -31,6 +32,12 @@ class GroupsTests(SynchronousTestCase):
         self.now += seconds
         (group,) = self.groups.look(statuses, self.now)
         return group
+
+    def test_members_change(self) -> None:
+        """Those that were added and do not vote yet make no majority, nor miss one."""
+        self.groups.renew(Topology("demo", (replace(GROUP, learners=(B, C)),)))
+        group = self.look(status(A, role="leader"), status(B, "dead"), status(C))
+        self.assertEqual((group.alive, group.majority, group.quorum), (1, 1, "full"))
 
     def test_everyone_is_well(self) -> None:
         """The leader's word counts for what only it knows."""

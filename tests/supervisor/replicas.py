@@ -19,13 +19,13 @@ from cartnet import versions
 from cartnet.errors import Refused
 from cartnet.replica.gate import Gate
 from cartnet.replica.status import Lag, Status
-from cartnet.supervisor.seating import Seating
-from cartnet.topology.book import Book
-from cartnet.topology.placement import Plan
-from cartnet.topology.configuration import Configuration
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
+from cartnet.supervisor.seating import Seating
+from cartnet.topology.book import Book
+from cartnet.topology.configuration import Configuration
 from cartnet.topology.groups import Topology, group_of_addresses
+from cartnet.topology.placement import Plan
 
 
 def topology() -> Topology:

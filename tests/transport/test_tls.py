@@ -21,9 +21,9 @@ from typing_extensions import override
 from cartnet.outside import SocketNetwork, outside
 from cartnet.replica.listener import Listener
 from cartnet.tools import certificates
+from cartnet.topology.book import Book
 from cartnet.topology.configuration import Tls
 from cartnet.topology.groups import Group, Member, Topology
-from cartnet.topology.book import Book
 from cartnet.transport.dialing import Connection, dial
 from cartnet.transport.expiry import DAY_SECONDS, daily_look
 from cartnet.transport.listening import listen
@@ -134,7 +134,9 @@ class TlsTests(TestCase):
         network: Any = SocketNetwork(reactor)
         if credentials is not None:
             seams = outside(reactor)
-            network = SecureNetwork(network, credentials, Book(self.topology), seams.clock)
+            network = SecureNetwork(
+                network, credentials, Book(self.topology), seams.clock
+            )
         self.network = network
         return self.again(name)
 

@@ -27,7 +27,9 @@ if TYPE_CHECKING:
 class Place:
     """Hosts of a crowd (:class:`cartnet.workload.crowd.Hosts`)."""
 
-    def __init__(self, configuration: Configuration, seams: Seams, seed: int, book: Book) -> None:
+    def __init__(
+        self, configuration: Configuration, seams: Seams, seed: int, book: Book
+    ) -> None:
         self._configuration = configuration
         self._seams = seams
         self._seed = seed

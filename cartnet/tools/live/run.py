@@ -11,7 +11,6 @@ from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 
-from cartnet.topology.book import Book
 from cartnet.errors import Refused
 from cartnet.tools.check_files import CannotCheck
 from cartnet.tools.check_report import count
@@ -21,6 +20,7 @@ from cartnet.tools.live.observer import Observer
 from cartnet.tools.live.place import Place
 from cartnet.tools.live.seen import Seen
 from cartnet.tools.reacting import ENDINGS, seams_among
+from cartnet.topology.book import Book
 from cartnet.workload.crowd import Crowd
 from cartnet.workload.demand import Demand
 from cartnet.workload.history import History

@@ -1,0 +1,202 @@
+"""``cartnet recover``: a group that has lost its majority goes on from one file."""
+
+from __future__ import annotations
+
+import importlib
+from contextlib import closing
+from itertools import count
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from cartnet.admin.format import columns
+from cartnet.client.finding import Finding
+from cartnet.consensus.quorum import majority
+from cartnet.errors import Refused
+from cartnet.limits import STATUS_SECONDS_MAX
+from cartnet.replica.status import Status
+from cartnet.roles import group_clients
+from cartnet.storage import marks, owner
+from cartnet.storage.database import library
+from cartnet.storage.folders import sync_folder
+from cartnet.storage.recovering import take_over
+from cartnet.tools import reacting
+from cartnet.tools.check_files import PARTS, copy_database
+from cartnet.tools.check_report import FINDING_CHARACTERS_MAX
+from cartnet.tools.failure import ToolError
+from cartnet.tools.recover_files import Left, held
+from cartnet.topology.book import Book
+from cartnet.topology.groups import place_of
+from cartnet.wire.shown import one_line
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator, Sequence
+    from pathlib import Path
+
+    from cartnet.tools.check_report import Progress
+    from cartnet.topology.configuration import Configuration
+    from cartnet.topology.groups import Group
+
+
+def stopped_group(configuration: Configuration, name: str) -> Group:
+    """Find a group, and ask those of its replicas that run whether it serves.
+
+    :raises ToolError: there is no such group of replicas, or it needs no recovery.
+    """
+    if configuration.engine is not None:
+        raise ToolError("[cluster] engine has a database in place of replicas' files")
+    groups = {group.name: group for group in configuration.topology.groups}
+    if name not in groups:
+        raise ToolError(
+            f"no group is called {one_line(name)}; there are {', '.join(groups)}"
+        )
+    if leader := reacting.run(lambda reactor: _leader(reactor, configuration, name)):
+        raise ToolError(
+            f"{leader} leads {name}, which needs no recovery: replace lost members with"
+            " cartnet ctl add-replica and remove-replica"
+        )
+    return groups[name]
+
+
+async def _leader(reactor: Any, configuration: Configuration, group: str) -> str | None:
+    book = Book(configuration.topology)
+    seams = reacting.seams_among(configuration, reactor, book)
+    client = group_clients(configuration, seams, "recover", book=book)[group]
+    try:
+        await Finding(book, {group: client}, seams.clock).once()
+        for name in book.everyone.group(group).names:
+            try:
+                said = await client.call_member(
+                    name, "status", timeout=STATUS_SECONDS_MAX
+                )
+            except Refused:
+                continue
+            status = msgspec.json.decode(said, type=Status)
+            if status.role == "leader" and status.stopped is None:
+                return name
+        return None
+    finally:
+        client.stop()
+
+
+def run(
+    configuration: Configuration,
+    group: Group,
+    wanted: str | None,
+    agrees: Callable[[], bool],
+    progress: Progress,
+    now_ms: int,
+) -> Iterator[str]:
+    """Say what the files know and what would be lost, ask, and do it; line by line.
+
+    :param wanted: the name of a replica or of a file; by default the best.
+    :raises ToolError: the group is as it was.
+    """
+    try:
+        with held(configuration, group, progress) as files:
+            yield from _table(files)
+            chosen = _choose(files, wanted)
+            yield from _losses(group, files, chosen)
+            if not agrees():
+                raise ToolError("nothing was changed")
+            if chosen.place.exists():
+                yield f"{chosen.place} as it was is kept in {_keep(chosen.place)}"
+            _recover(group, files, chosen, now_ms)
+    except (OSError, importlib.import_module(library()[0]).Error) as error:
+        raise ToolError(f"{group.name} cannot be recovered: {error}") from None
+    yield (
+        f"recovered: start {chosen.replica} with {chosen.place}, then the others that"
+        " are left; take those that are gone for good out with cartnet ctl"
+        " remove-replica"
+    )
+
+
+def _table(files: Sequence[Left]) -> Iterator[str]:
+    rows = [["file", "state", "epoch", "term", "last", "applied", "voters"]]
+    for file in files:
+        known = [*map(str, (*file.age, file.applied)), " ".join(file.voters)]
+        state = "unfit" if file.unfit else "sound"
+        rows.append([file.path.name, state, *(known if file.roster else ())])
+    yield from columns(rows)
+    for file in files:
+        if file.unfit:
+            yield f"{file.path.name}: {one_line(file.unfit, FINDING_CHARACTERS_MAX)}"
+
+
+def _choose(files: Sequence[Left], wanted: str | None) -> Left:
+    named = [one for one in files if wanted in (None, one.replica, one.path.name)]
+    if not named:
+        raise ToolError(f"--from {wanted}: expected one of these files, or its replica")
+    fit = [file for file in named if not file.unfit]
+    if not fit:
+        raise ToolError(
+            f"the group cannot go on from {wanted or 'any of these'}: restore a backup,"
+            " or see `Repairing a stopped group` in docs/operations.md"
+        )
+    return max(fit, key=lambda file: (file.age, file.path == file.place))
+
+
+def _losses(group: Group, files: Sequence[Left], chosen: Left) -> Iterator[str]:
+    yield (
+        f"{group.name} would go on from {chosen.path.name}, with {chosen.replica} as"
+        f" its only voter. All of that log counts then, up to entry {chosen.last}."
+    )
+    for file in files:
+        if file.age > chosen.age:
+            yield (
+                f"{file.path.name} is newer, up to entry {file.last}: what only it"
+                " holds is lost."
+            )
+    fit = [file for file in files if not file.unfit and file.epoch == chosen.epoch]
+    there = {file.replica for file in fit if file.path == file.place}
+    if absent := [one for one in chosen.voters if one not in {*there, chosen.replica}]:
+        yield f"What only {', '.join(absent)} held is lost, even if acknowledged."
+    if len(there & {*chosen.voters}) >= majority(len(chosen.voters)):
+        yield "A majority's files are sound: start them instead, and nothing is lost."
+    yield (
+        "Other members set their files aside once they meet a recovered one. Until then"
+        " an old majority can serve whoever reaches it, and all that it does is lost."
+    )
+
+
+def _keep(path: Path) -> Path:
+    names = (path.with_name(f"{path.name}.before-recovery-{n}") for n in count(1))
+    kept = next(name for name in names if not name.exists())
+    copy_database(path, kept)
+    return kept
+
+
+def _members(
+    group: Group, files: Sequence[Left], chosen: Left
+) -> tuple[dict[str, str], int]:
+    """Its members and those whose addition it missed; how many names were given."""
+    own = chosen.roster
+    assert own is not None, "it is fit"
+    rosters = [file.roster for file in files if file.roster is not None]
+    known = {name: at for each in rosters for name, at in each.members.items() if at}
+    known |= {member.name: member.address for member in group.members}
+    members = {
+        name: address
+        for name, address in known.items()
+        if name in own.members or place_of(name) >= own.places
+    }
+    return members, max(group.places, *(each.places for each in rosters))
+
+
+def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> None:
+    place = chosen.place
+    if chosen.path != place:
+        for part in (*PARTS, "-shm"):
+            place.with_name(place.name + part).unlink(missing_ok=True)
+        copy_database(chosen.path, place)
+    sync_folder(place.parent)
+    # This host's clock may be behind that of a former recovery.
+    former = max(max(file.epoch, marks.read(file.place) or 0) for file in files)
+    dbapi = importlib.import_module(library()[0])
+    with closing(dbapi.connect(place, isolation_level=None)) as connection:
+        cursor = connection.cursor()
+        cursor.execute("PRAGMA synchronous = FULL")
+        cursor.execute("BEGIN IMMEDIATE")
+        take_over(cursor, max(now_ms, former + 1), *_members(group, files, chosen))
+        cursor.execute("COMMIT")
+        marks.write(place, owner.epoch(owner.read(cursor)))
