@@ -22,6 +22,7 @@ from twisted.logger import Logger
 from cartnet.beside import beside_inventory, link_mail
 from cartnet.calls.catalogue import Catalogue
 from cartnet.calls.passwords import Argon2Hasher, Hasher, Passwords
+from cartnet.client.finding import Finding, tell_differences
 from cartnet.client.group import GroupClient
 from cartnet.consensus.timing import Ticks
 from cartnet.limits import (
@@ -41,6 +42,9 @@ from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
+from cartnet.supervisor.seating import Seating
+from cartnet.topology.book import Book
+from cartnet.wire.verbs import RUN_REPLICA
 
 if TYPE_CHECKING:
     from twisted.application.service import IService
@@ -73,7 +77,8 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     except OSError as error:
         raise _no_log(error) from None
     bare = outside(reactor, plan.interfaces)
-    seams = secured(configuration, bare, (*plan.replicas, "console")[0])
+    book = Book(configuration.topology)
+    seams = secured(configuration, bare, (*plan.replicas, "console")[0], book)
     logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(seams.in_thread, logs.tail)
     groups: DatabaseGroups | None = None
@@ -96,7 +101,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         # A dozen writer threads hand the interpreter to each other and to the reactor:
         # each hand-over waits for this long.
         sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
-        replicas = Replicas(plan, bare, logs, groups=groups, reactor=reactor)
+        replicas = Replicas(plan, bare, logs, groups=groups, reactor=reactor, book=book)
         supervisor = replicas.supervisor = InProcess(
             seams.clock,
             configuration.topology,
@@ -109,14 +114,22 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         )
 
     def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:
-        return groups.clients if groups else group_clients(configuration, seams, name)
+        if groups is not None:
+            return groups.clients
+        return group_clients(configuration, seams, name, book=book)
 
-    seen = dict(clients("admin"))
-    if groups is not None:
+    asked = group_clients(configuration, seams, "admin", book=book)
+    seen: Mapping[str, GroupClient | LocalClient] = asked
+    if groups is None:
+        tell_differences(book, configuration.source, logger)
+        finding = Finding(book, asked, seams.clock)
+        reactor.callWhenRunning(finding.start)
+        reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
+    else:
         # Other processes' balancers are asked how they are.
         balancers = configuration.topology.balancers.name
-        seen[balancers] = group_clients(configuration, seams, "admin")[balancers]
-    cluster = cluster_view(plan, seams, supervisor, seen)
+        seen = {**groups.clients, balancers: asked[balancers]}
+    cluster = cluster_view(plan, seams, supervisor, seen, book)
     console = make_console(plan, reactor, seams, cluster, clients, logger)
     process = Process(
         plan,
@@ -138,7 +151,9 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     return service
 
 
-def secured(configuration: Configuration, seams: Seams, name: str) -> Seams:
+def secured(
+    configuration: Configuration, seams: Seams, name: str, book: Book | None = None
+) -> Seams:
     """Have ``name`` speak TLS with the cluster's replicas, where that is wanted.
 
     :raises StartError: its certificate is of no use.
@@ -155,7 +170,7 @@ def secured(configuration: Configuration, seams: Seams, name: str) -> Seams:
             f" tls_authority are of no use to {name}: {error}"
         ) from None
     network = SecureNetwork(
-        seams.network, credentials, configuration.topology, seams.clock
+        seams.network, credentials, book or Book(configuration.topology), seams.clock
     )
     return replace(seams, network=network, edge=credentials)
 
@@ -203,18 +218,23 @@ def cluster_view(
     seams: Seams,
     supervisor: Supervisor,
     clients: Mapping[str, GroupClient | LocalClient],
+    book: Book,
 ) -> Cluster:
     """What the admin line sees: every replica, wherever it runs."""
+
+    def run_command(name: str) -> str:
+        options = plan.options(name) if name in book.filed.names else ()
+        return " ".join([RUN_REPLICA, name, *options])
+
     return Cluster(
         seams.clock,
         seams.network,
-        plan.configuration.topology,
+        book,
+        Seating(plan, book, clients),
         supervisor,
         clients,
-        lambda name: " ".join(
-            ["twistd -n --pidfile= cartnet --replica", name, *plan.options(name)]
-        ),
-        group_clients(plan.configuration, seams, "admin", "supervisor"),
+        run_command,
+        group_clients(plan.configuration, seams, "admin", "supervisor", book),
         chaos=plan.configuration.chaos,
     )
 
@@ -249,6 +269,7 @@ def group_clients(
     seams: Seams,
     name: str,
     purpose: Purpose = "client",
+    book: Book | None = None,
 ) -> dict[str, GroupClient]:
     """A client of every group, by the group's name; ``name`` is who calls."""
     return {
@@ -260,6 +281,7 @@ def group_clients(
             name,
             configuration.timing.request_timeout,
             purpose,
+            book,
         )
         for group in configuration.topology.groups
     }
@@ -289,13 +311,16 @@ class Replicas:
         groups: DatabaseGroups | None = None,
         reactor: Any = None,
         checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
+        book: Book | None = None,
     ) -> None:
         """
         :param reactor: what connects to webhooks and mail servers, if there are any.
         :param hasher: of passwords; argon2id by default.
         :param groups: where a database has the groups' objects: what answers for them.
         :param checked_first_bytes: with a larger file a replica starts unchecked.
+        :param book: the process's; by default they share one of their own.
         """
+        self._book = book or Book(plan.configuration.topology)
         self._checked_first_bytes = checked_first_bytes
         self._reactor = reactor
         self._groups = groups
@@ -351,7 +376,7 @@ class Replicas:
         group = configuration.topology.group_of(name)
         logger = self._logger(name, lambda: replica.term)
         gate = Gate(name, self._seams.clock, logger)
-        seams = gated(secured(configuration, self._seams, name), gate)
+        seams = gated(secured(configuration, self._seams, name, self._book), gate)
         membership = Membership(
             cluster=configuration.topology.cluster,
             group=group,
@@ -370,7 +395,7 @@ class Replicas:
             seams.token_bytes,
             self._checked_first_bytes,
         )
-        clients = group_clients(configuration, seams, name)
+        clients = group_clients(configuration, seams, name, book=self._book)
         catalogue = Catalogue(clients[configuration.topology.inventory.name])
         replica = Replica(
             membership,

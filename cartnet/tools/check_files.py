@@ -59,6 +59,18 @@ class ReplicaFile:
     def applied_index(self) -> int:
         return self.state.applied_index
 
+    @property
+    def epoch(self) -> int:
+        return owner.epoch(self.meta)
+
+    @property
+    def voters(self) -> tuple[str, ...]:
+        """Who makes the group's majorities, by what this file has applied."""
+        roster = owner.roster(self.meta)
+        if roster is None:
+            return tuple(owner.founders(self.meta)) or self.group.names
+        return roster.voters
+
     def term_at(self, index: int) -> int | None:
         """Return the term of a log entry; None where the log has it not (any more)."""
         if index == self.base[0]:
@@ -95,7 +107,7 @@ def copies(
                 _hold(stack, path)
             for name, path in found.items():
                 progress(f"copying {name}")
-                _copy(path, Path(folder))
+                copy_database(path, Path(folder) / path.name)
         yield {name: Path(folder) / path.name for name, path in found.items()}
 
 
@@ -110,15 +122,18 @@ def _hold(stack: ExitStack, path: Path) -> None:
         raise CannotCheck(f"{error.filename}: {error.strerror}") from None
 
 
-def _copy(path: Path, folder: Path) -> None:
+def copy_database(path: Path, to: Path) -> None:
+    """Copy all parts of a database that nobody writes to, for this user alone."""
     try:
         for part in PARTS:
             source = path.with_name(path.name + part)
             if source.exists():
-                shutil.copyfile(source, folder / source.name)
+                copy = to.with_name(to.name + part)
+                copy.touch(mode=0o600)
+                shutil.copyfile(source, copy)
     except OSError as error:
         raise CannotCheck(
-            f"{path} cannot be copied to {folder}: {error.strerror}"
+            f"{path} cannot be copied to {to.parent}: {error.strerror}"
         ) from None
 
 
@@ -180,8 +195,24 @@ def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | No
     )
 
 
+def current(files: Sequence[ReplicaFile], chapter: Chapter) -> list[ReplicaFile]:
+    """Return a group's files, but for those that a recovery has given up."""
+    epoch = max((file.epoch for file in files), default=0)
+    chapter.notes += [
+        f"{file.replica}: the file is from before a recovery, and is left out"
+        for file in files
+        if file.epoch < epoch
+    ]
+    return [file for file in files if file.epoch == epoch]
+
+
+def voters(files: Sequence[ReplicaFile]) -> tuple[str, ...]:
+    """Return who makes the majorities of a group, by the newest of its files."""
+    return max(files, key=lambda file: file.applied_index).voters
+
+
 def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
-    """Return the files of a group that hold what its replicas promised.
+    """Return the files of a group that hold what its voters promised.
 
     A file that replaced a lost one does so once it has been admitted.
     """
@@ -190,5 +221,8 @@ def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
         return []
     founders = owner.founders(newest.meta)
     return [
-        file for file in files if founders.get(file.replica) == file.meta["file_id"]
+        file
+        for file in files
+        if founders.get(file.replica) == file.meta["file_id"]
+        and file.replica in newest.voters
     ]

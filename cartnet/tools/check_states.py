@@ -17,7 +17,7 @@ from cartnet.shop.machine import machine_for
 from cartnet.shop.tables import Tables
 from cartnet.storage import digest, journal
 from cartnet.storage.applying import apply, upgrade
-from cartnet.tools.check_files import ReplicaFile
+from cartnet.tools.check_files import ReplicaFile, voters
 from cartnet.tools.check_report import Chapter, Progress
 
 Digests = dict[int, dict[str, list[str]]]
@@ -55,7 +55,7 @@ def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) ->
             )
             group = files[0].group
             most = max(map(len, found.values()))
-            undecided = most < majority(len(group.members))
+            undecided = most < majority(len(voters(files)))
             chapter.wrong.append(
                 f"{group.name}: at index {index} {sides}"
                 + (

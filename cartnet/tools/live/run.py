@@ -20,6 +20,7 @@ from cartnet.tools.live.observer import Observer
 from cartnet.tools.live.place import Place
 from cartnet.tools.live.seen import Seen
 from cartnet.tools.reacting import ENDINGS, seams_among
+from cartnet.topology.book import Book
 from cartnet.workload.crowd import Crowd
 from cartnet.workload.demand import Demand
 from cartnet.workload.history import History
@@ -67,12 +68,13 @@ class LiveRun:
         self._password = operator_password
         self._options = options
         self._progress = progress
-        self._seams = seams_among(configuration, reactor)
+        book = Book(configuration.topology)
+        self._seams = seams_among(configuration, reactor, book)
         self._clock = self._seams.clock
         token = self._seams.token_bytes
         share = Share.corner(f"check-{token(4).hex()}-", f" {token(12).hex()}")
         topology = configuration.topology
-        self._place = Place(configuration, self._seams, options.seed)
+        self._place = Place(configuration, self._seams, options.seed, book)
         demand = Demand(
             options.users, THINK_SECONDS, STOCK, operator_password, LOGINS, share
         )
@@ -106,6 +108,7 @@ class LiveRun:
         """
         # Who interrupts it gets a verdict on what was seen, and a clean shop.
         self._reactor.addSystemEventTrigger("before", "shutdown", self._interrupted)
+        self._place.start()
         try:
             await self._open()
             await self._shop()
