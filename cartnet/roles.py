@@ -386,6 +386,7 @@ class Replicas:
             lexical=configuration.prefer == "lexical",
             request_timeout=timing.request_timeout,
             log_kept=timing.log_kept,
+            book=self._book,
         )
         storage = Storage(
             self._plan.database(name),

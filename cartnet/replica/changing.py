@@ -180,9 +180,10 @@ class Changing:
         """As the leader, take the next step for a member that does not vote yet."""
         raft = self._raft
         roster = raft.rosters.latest
-        if not (raft.uncounted or roster.learners) or not raft.may_serve:
-            self._commits.clear()
+        if not roster.learners:
             self._awaited.clear()
+        if not (raft.uncounted or roster.learners) or not raft.may_change:
+            self._commits.clear()
             return
         self._commits.append(raft.commit_index)
         for name in _without(raft.name, roster.members):

@@ -60,11 +60,9 @@ class Contacts:
 
     def regrouped(self) -> None:
         """Reach whoever the rosters name."""
-        members = self._members
-        self._logged |= members
-        for name in members:
+        self._logged |= self._members
+        for name in (*self._members, *self._raft.others):
             self._reach(name)
-        for name in self._raft.others:
             if not self.address(name):
                 self._unreached(name)
 

@@ -139,7 +139,7 @@ class Meeting:
         """Why a member that dials must not come in, None if it may."""
         name, membership = identity.replica, self._membership
         known = self.contacts.address(name) or name in self._formation.founders
-        if not (known or (identity.address and name in membership.names())):
+        if not (known or (identity.address and membership.group.could_name(name))):
             return (
                 f"{name} is no member of group {membership.group.name}: add-replica"
                 " makes it one"

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from cartnet.consensus.messages import Roster
-from cartnet.limits import HELLO_MEMBERS_MAX
+from cartnet.topology.groups import place_of, places_of
 from cartnet.wire.hello import Identity
 
 if TYPE_CHECKING:
@@ -44,13 +44,9 @@ class Membership:
     def address(self) -> str:
         return self.group.member(self.name).address
 
-    def names(self, places: int = HELLO_MEMBERS_MAX) -> list[str]:
-        """The names of the group's first places; by default all that it can have."""
-        return [self.group.name_at(place) for place in range(places)]
-
     def was_removed(self, name: str, roster: Roster) -> bool:
         """Whether a name was given, and is no member's by this roster."""
-        return name not in roster.members and name in self.names(roster.places)
+        return name not in roster.members and self.group.could_name(name) and place_of(name) < roster.places
 
     def first_roster(self, founders: Collection[str]) -> Roster:
         """Who votes until the log says otherwise: the founders, once they are known.
@@ -59,9 +55,7 @@ class Membership:
         """
         addresses = {member.name: member.address for member in self.group.members}
         members = {name: addresses.get(name, "") for name in founders or addresses}
-        given = {*members, *self.group.vacant}
-        places = [at for at, name in enumerate(self.names(), 1) if name in given]
-        return Roster(members, (), max(places, default=0), 0)
+        return Roster(members, (), places_of([*members, *self.group.vacant]), 0)
 
     def identity(self, incarnation: str) -> Identity:
         """What a replica can say of itself before it has read its file."""

@@ -30,6 +30,7 @@ from cartnet.limits import (
 )
 from cartnet.replica.driver import Driver, Outdated
 from cartnet.storage.digest import is_damage
+from cartnet.storage.marks import NotMarked
 from cartnet.storage.owner import Replaced
 from cartnet.storage.storage import Closed
 from cartnet.storage.syncs import SyncFailed
@@ -50,6 +51,8 @@ def is_disk_trouble(reason: Failure) -> bool:
     Drivers are chosen when the process starts, so this goes by PEP 249's names.
     """
     error = reason.value
+    if isinstance(error, NotMarked):
+        return True
     return type(error).__name__ == "OperationalError" and not is_damage(error)
 
 

@@ -14,6 +14,10 @@ from pathlib import Path
 from cartnet.storage.folders import sync_folder
 
 
+class NotMarked(Exception):
+    """The disk has refused the mark: it is full, read-only, or failing."""
+
+
 def mark_of(database: Path) -> Path:
     """Say where a database's mark is, if it has one."""
     return database.with_suffix(".joined")
@@ -32,8 +36,15 @@ def read(database: Path) -> int | None:
 def write(database: Path, epoch: int) -> None:
     """Put a mark in place, whole and synced.
 
-    :raises OSError: that cannot be done.
+    :raises NotMarked: that cannot be done.
     """
+    try:
+        _write(database, epoch)
+    except OSError as error:
+        raise NotMarked(str(error)) from error
+
+
+def _write(database: Path, epoch: int) -> None:
     draft = database.with_suffix(".joining")
     with draft.open("w") as file:
         file.write(f"{epoch}\n")

@@ -42,6 +42,7 @@ class Owner:
 
     :ivar members: name and address of every member of the group.
     :ivar members_hash: the group's own hash over them, which peers compare too.
+    :ivar founds: whether they could found a group: none of its places is vacant.
     """
 
     cluster: str
@@ -49,11 +50,12 @@ class Owner:
     replica: str
     members: tuple[tuple[str, str], ...]
     members_hash: str
+    founds: bool = True
 
     @classmethod
     def of(cls, cluster: str, group: Group, replica: str) -> Owner:
         members = tuple((member.name, member.address) for member in group.members)
-        return cls(cluster, group.name, replica, members, group.members_hash)
+        return cls(cluster, group.name, replica, members, group.members_hash, not group.vacant)
 
 
 def is_fresh(cursor: Cursor) -> bool:
@@ -220,7 +222,7 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
             " change `data` in the configuration"
         )
     # A group that has not formed has nothing but addresses to know its members by.
-    if meta["members_hash"] != owner.members_hash and not founders(meta):
+    if meta["members_hash"] != owner.members_hash and owner.founds and not founders(meta):
         raise StartError(
             f"{path} was made for other members of group {owner.group}:"
             f" {_difference(meta['members'], owner)}; restore the configuration, or"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from string import digits
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -23,6 +22,7 @@ from cartnet.shop import group
 from cartnet.shop.tables import Tables
 from cartnet.storage import journal, owner
 from cartnet.storage.owner import StartError
+from cartnet.topology.groups import places_of
 
 if TYPE_CHECKING:
     from cartnet.seams import Cursor
@@ -42,12 +42,7 @@ def latest_roster(cursor: Cursor) -> Roster:
     meta = owner.read(cursor)
     addresses = dict(json.loads(meta["members"]))
     members = {name: addresses.get(name, "") for name in owner.founders(meta)}
-    return Roster(members, (), _places(members), 0)
-
-
-def _places(members: Mapping[str, str]) -> int:
-    numbers = (name.removeprefix(name.rstrip(digits)) for name in members)
-    return max((int(number) + 1 for number in numbers), default=0)
+    return Roster(members, (), places_of(members), 0)
 
 
 def take_over(
@@ -82,7 +77,7 @@ def take_over(
     roster = Roster(
         everybody,
         tuple(each for each in everybody if each != name),
-        max(latest.places, places, _places(everybody)),
+        max(latest.places, places, places_of(everybody)),
         index,
     )
     entry = Entry(index, term, msgspec.Raw(msgspec.json.encode(roster)))

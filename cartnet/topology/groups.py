@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property
 from string import digits
@@ -109,6 +110,11 @@ def replica_names(group_name: str, kind: Kind, count: int) -> tuple[str, ...]:
 def place_of(replica_name: str) -> int:
     """The place that a replica's name stands for: 2 for ``s1r2``."""
     return int(replica_name.removeprefix(replica_name.rstrip(digits)))
+
+
+def places_of(replica_names: Iterable[str]) -> int:
+    """How many names were given at least, where these were."""
+    return max(map(place_of, replica_names), default=-1) + 1
 
 
 def group_of_addresses(name: str, kind: Kind, addresses: tuple[str, ...]) -> Group:

@@ -58,6 +58,7 @@ from cartnet.wire.forms import (
     Quantity,
     QuantityChange,
     QuantityOrNone,
+    ReplicaAddress,
     ReplicaName,
     RequestId,
     ResetToken,

@@ -298,6 +298,9 @@ ReplicaName = Annotated[
     str,
     Meta(pattern=r"\A[A-Za-z0-9._-]{1,64}\Z", description="the name of a replica"),
 ]
+ReplicaAddress = Annotated[
+    str, Meta(pattern=r"\A[!-~]{1,256}\Z", description="an address, as host:port")
+]
 Host = Annotated[str, Meta(min_length=1, max_length=255, description="a host")]
 GroupName = Annotated[
     str,

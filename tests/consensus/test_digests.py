@@ -14,7 +14,7 @@ class DigestsTests(SynchronousTestCase):
     """The leader a of a, b and c."""
 
     def setUp(self) -> None:
-        self.digests = Digests("a", 3)
+        self.digests = Digests("a", ("a", "b", "c"))
         self.digests.recorded(7, "x")
 
     def tick(self, *awaited: str) -> Dispute | None:

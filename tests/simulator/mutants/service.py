@@ -21,7 +21,7 @@ from cartnet.client.link import Link
 from cartnet.client.outcome import Outcome
 from cartnet.client.watch import Watch
 from cartnet.errors import Refused
-from cartnet.replica.meeting import Meeting
+from cartnet.replica.changing import Changing
 from cartnet.replica.pending import Proposals
 from cartnet.replica.replica import Replica
 from cartnet.shop.answers import Refusal
@@ -224,4 +224,4 @@ def _(replace: Replace) -> None:
 
 @mutant("M74", "a replica that has lost its file is never counted again")
 def _(replace: Replace) -> None:
-    replace(Meeting, "_admit_new_files", lambda self: None)
+    replace(Changing, "_admit", lambda self, name, file_id: None)
