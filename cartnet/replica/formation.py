@@ -80,6 +80,7 @@ class Formation:
         self.lives = lives
         self._founders_kept = bool(founders)
         self._met: dict[str, Identity] = {}
+        self._lost: set[str] = set()
         self._answers: dict[str, Identity] = {}
         self._files: dict[str, str] = {}
 
@@ -93,6 +94,7 @@ class Formation:
         :return: whether it had another file before, as far as this replica has seen.
         """
         self._met[identity.replica] = identity
+        self._lost.discard(identity.replica)
         if identity.address or identity.epoch:
             self._joins = max(self._joins or 0, identity.epoch)
         if not self.founders and self._is_news(identity, answered=answered):
@@ -110,13 +112,17 @@ class Formation:
         return bool(identity.founders) or len(identity.met) >= len(known.met)
 
     def lost(self, member: str) -> None:
-        """A member's connection is gone; its file may be another when it returns."""
-        self._met.pop(member, None)
+        """This replica's connection to a member is gone.
+
+        What it said of its file holds until its next hello: its messages may still
+        come, by the connection that it has made.
+        """
+        self._lost.add(member)
 
     def speaks(self, member: str) -> int | None:
         """The newest version that a member speaks, None while it is not connected."""
         identity = self._met.get(member)
-        return None if identity is None else identity.speaks
+        return None if identity is None or member in self._lost else identity.speaks
 
     @property
     def admitted(self) -> bool:
