@@ -412,6 +412,12 @@ STOPPED_NOTED_SECONDS: Final = 3.0
 HELLO_AGAIN_SECONDS: Final = 2.0
 """Between two hellos of a replica that does not know its group's founders yet."""
 
+MEMBERS_ASKED_SECONDS: Final = 1.0
+"""How often a process asks one replica of each group who its members are."""
+
+MEMBERS_DOUBTED_SECONDS: Final = 0.1
+"""How often, at most, it asks all of them, while it finds no leader."""
+
 RECOVERY_TERMS: Final = 2**20
 """A recovered group skips so many terms: more than its lost majority can have used."""
 

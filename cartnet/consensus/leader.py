@@ -48,7 +48,9 @@ class Leader:
         self.leader: str | None = raft.name
         self.handing_over_to: str | None = None
         next_index = raft.log.last_index + 1
-        self.progress = {name: Progress(next_index) for name in (raft.name, *raft.others)}
+        self.progress = {
+            name: Progress(next_index) for name in (raft.name, *raft.others)
+        }
         self.changed_index = 0
         self._ticks_removed = 0
         self.reads = Reads()
@@ -328,7 +330,12 @@ class Leader:
             len(entries),
         ):
             last = self._last_append = AppendEntries(
-                raft.term, previous_index, previous_term, commit_index, entries, raft.rosters.latest.index > previous_index
+                raft.term,
+                previous_index,
+                previous_term,
+                commit_index,
+                entries,
+                raft.rosters.latest.index > previous_index,
             )
         raft.send(voter, last)
         progress.sent(entries)

@@ -366,7 +366,9 @@ class Raft:
         assert self.installing
         self.installing = False
 
-    def installed(self, leader: str, last_index: int, last_term: int, roster: Roster | None = None) -> None:
+    def installed(
+        self, leader: str, last_index: int, last_term: int, roster: Roster | None = None
+    ) -> None:
         """The machine's tables are those of a snapshot; the log begins behind it."""
         assert self._under_way is None
         assert self.installing

@@ -201,7 +201,9 @@ class Changing:
 
     def _takes_part(self, name: str) -> bool:
         raft = self._raft
-        return name == raft.name or (self._is_heard(name) and name not in raft.uncounted)
+        return name == raft.name or (
+            self._is_heard(name) and name not in raft.uncounted
+        )
 
     def _keeps_up(self, name: str) -> bool:
         """Whether it holds what was committed a heartbeat ago: under load, one that no

@@ -11,8 +11,8 @@ from twisted.python.failure import Failure
 
 from cartnet import versions
 from cartnet.limits import HELLO_AGAIN_SECONDS, TICK_SECONDS
-from cartnet.replica.driver import Outdated
 from cartnet.replica.contacts import Contacts
+from cartnet.replica.driver import Outdated
 from cartnet.shop.group import group_id
 from cartnet.shop.tables import NotInMemory
 from cartnet.storage.transaction import Write
@@ -280,7 +280,9 @@ class Meeting:
         if not raft.rosters.latest.index:
             raft.rosters.replace(self._membership.first_roster(founders))
             raft.regroup()
-        kept = self._storage.write(Write(founders=founders, epoch=self._formation.epoch))
+        kept = self._storage.write(
+            Write(founders=founders, epoch=self._formation.epoch)
+        )
         kept.addCallback(self._founded).addErrback(self._failed)
 
     def _founded(self, _: object) -> None:

@@ -46,7 +46,11 @@ class Membership:
 
     def was_removed(self, name: str, roster: Roster) -> bool:
         """Whether a name was given, and is no member's by this roster."""
-        return name not in roster.members and self.group.could_name(name) and place_of(name) < roster.places
+        return (
+            name not in roster.members
+            and self.group.could_name(name)
+            and place_of(name) < roster.places
+        )
 
     def first_roster(self, founders: Collection[str]) -> Roster:
         """Who votes until the log says otherwise: the founders, once they are known.

@@ -62,7 +62,13 @@ class Peers:
     """One connection to each other member, made again whenever it is lost."""
 
     def __init__(
-        self, events: PeerEvents, group: Group, name: str, seams: Seams, logger: Logger, unreached: Callable[[str], None] = lambda _: None
+        self,
+        events: PeerEvents,
+        group: Group,
+        name: str,
+        seams: Seams,
+        logger: Logger,
+        unreached: Callable[[str], None] = lambda _: None,
     ) -> None:
         """
         :param group: whom to begin with.
@@ -158,7 +164,12 @@ class _Peer:
     """The connection to one member, and the attempts to make it."""
 
     def __init__(
-        self, events: PeerEvents, seams: Seams, logger: Logger, unreached: Callable[[str], None], member: Member
+        self,
+        events: PeerEvents,
+        seams: Seams,
+        logger: Logger,
+        unreached: Callable[[str], None],
+        member: Member,
     ) -> None:
         self.connection: Connection | None = None
         self.member = member

@@ -108,7 +108,8 @@ class Report:
             awaited=self._upgrading.awaited,
             speaks=versions.NEWEST,
             ahead_seconds=self.ahead_seconds if raft.leads else 0,
-            removed=roster.index > 0 and self._membership.was_removed(raft.name, roster),
+            removed=roster.index > 0
+            and self._membership.was_removed(raft.name, roster),
         )
 
     def heartbeat(self) -> Heartbeat:

@@ -282,7 +282,9 @@ class Snapshots:
         def done(sound: bool) -> None:
             self._installing = None
             if sound:
-                raft.installed(taking.leader, taking.last_index, taking.last_term, taking.roster)
+                raft.installed(
+                    taking.leader, taking.last_index, taking.last_term, taking.roster
+                )
                 installed(taking.last_index, taking.founders, taking.version)
                 return
             # The leader hears nothing: it sends the last part again, which may be all

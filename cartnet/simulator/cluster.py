@@ -10,13 +10,16 @@ from functools import partial
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
-from twisted.internet.defer import ensureDeferred
+import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred, maybeDeferred
 from twisted.logger import ILogObserver, LogEvent, Logger, globalLogPublisher
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
 from cartnet.calls.passwords import SALT_BYTES
+from cartnet.client.finding import Finding
 from cartnet.client.group import GroupClient
+from cartnet.consensus.messages import Roster
 from cartnet.limits import CHECKED_FIRST_BYTES_MAX
 from cartnet.roles import Replicas, group_clients
 from cartnet.simulator.network import Link
@@ -24,8 +27,11 @@ from cartnet.simulator.options import OPERATOR_PASSWORD
 from cartnet.simulator.world import World
 from cartnet.storage.owner import StartError
 from cartnet.storage.schema import OWN_TABLES
+from cartnet.topology.book import Book
 from cartnet.topology.configuration import parse
+from cartnet.topology.groups import Group, Member
 from cartnet.topology.placement import Plan
+from cartnet.wire.requests import Request
 from cartnet.workload.findings import Incorrect
 
 if TYPE_CHECKING:
@@ -123,9 +129,21 @@ class SimulatedLogs:
             globalLogPublisher.removeObserver(observe)
 
 
+class _Operator:
+    """Who has proved the cluster's secret (:class:`cartnet.replica.ports.Caller`)."""
+
+    trusted = True
+    address = ""
+
+
 class SimulatedCluster:
     """Every replica of a configuration.
 
+    :ivar topology: all that have a host: members, removed ones, and those to be added.
+    :ivar rosters: the last committed one of each group that has one, by the checkers.
+    :ivar changes: whether members may change, so that processes ask who they are.
+    :ivar books: of these processes, by host.
+    :ivar provided: told of each host that comes later.
     :ivar replicas: those that run, by name.
     :ivar started: told of each replica before it starts.
     :ivar stopped: told of each replica that stops by itself for its disk.
@@ -151,17 +169,22 @@ class SimulatedCluster:
         if terms is not None:
             shop = replace(self.configuration.shop, terms=terms)
             self.configuration = replace(self.configuration, shop=shop)
-        self.topology = self.configuration.topology
+        self.topology = self._founded = self.configuration.topology
         self.logs = SimulatedLogs(self.world)
         self.replicas: dict[str, Replica] = {}
         self.started: Callable[[Replica], None] | None = None
         self.stopped: Callable[[Replica], None] | None = None
         self.stepped: Callable[[Replica], None] | None = None
         self.behind: set[str] = set()
+        self.provided: Callable[[Group, str], None] | None = None
+        self.rosters: dict[str, Roster] = {}
+        self.changes = False
+        self.books: dict[str, Book] = {}
         self.checked_first_bytes = CHECKED_FIRST_BYTES_MAX
         self._former = former
         self._written = configuration
         self._plan = Plan(self.configuration, self.topology.names)
+        self._plans = dict.fromkeys(self.topology.names, self._plan)
         for group in self.topology.groups:
             for member in group.members:
                 self.world.host(member.name, member.address)
@@ -186,14 +209,72 @@ class SimulatedCluster:
         seams, logs = self.world.hosts[name].seams, cast("Logs", self.logs)
         if name not in self.behind:
             return Replicas(
-                self._plan,
+                self._plans[name],
                 seams,
                 logs,
                 QuickHasher(),
                 checked_first_bytes=self.checked_first_bytes,
+                book=self._book(name, self._plans[name]),
             ).make(name)
         assert self._former is not None
         return self._former.replica(name, self._written, seams, logs, QuickHasher())
+
+    def _book(self, host: str, plan: Plan) -> Book | None:
+        """The book of a host's process, which keeps it up to date from now on."""
+        if self.changes and host not in self.books:
+            book = self.books[host] = Book(plan.configuration.topology)
+            seams = self.seams(host)
+            clients = group_clients(plan.configuration, seams, host, book=book)
+            seams.clock.callLater(0, Finding(book, clients, seams.clock).start)
+        return self.books.get(host)
+
+    def provide(self, group_name: str, *, first: bool = False) -> Member:
+        """Set a host up for a group's next name; only its configuration has it.
+
+        :param first: its address is preferred to the founders'.
+        """
+        group = self.topology.group(group_name)
+        number = self.topology.groups.index(group)
+        address = f"{1 if first else 11}.0.{number}.{group.places + 1}:5005"
+        member = Member(group.name_at(group.places), address)
+        host = self.world.host(member.name, address)
+        host.disk.speed = self.world.hosts[group.names[0]].disk.speed
+        self._configure(replace(group, members=(*group.members, member)))
+        self._plans[member.name] = self._plan
+        if self.provided is not None:
+            self.provided(group, member.name)
+        return member
+
+    def retire(self, name: str) -> None:
+        """Stop a replica for good, and write ``-`` for it on every host."""
+        if name in self.replicas:
+            self.kill(name)
+        group = self.topology.group_of(name)
+        members = tuple(each for each in group.members if each.name != name)
+        group = replace(group, members=members, vacant=(*group.vacant, name))
+        self._configure(group)
+        self._plans = {
+            each: _having(self._plans[each], group) for each in self.topology.names
+        }
+
+    def _configure(self, group: Group) -> None:
+        self._plan = _having(self._plan, group)
+        self.configuration = self._plan.configuration
+        self.topology = self.configuration.topology
+
+    def roster(self, group: str) -> Roster:
+        """Who the members of a group are."""
+        first = self._founded.group(group)
+        members = {member.name: member.address for member in first.members}
+        return self.rosters.get(group) or Roster(members, (), first.places, 0)
+
+    def ask(self, replica: str, call: str, /, **args: str) -> Deferred[Any]:
+        """Have an operator's request reach a replica at this very moment."""
+        request = Request(id=1, call=call, args=msgspec.Raw(msgspec.json.encode(args)))
+        asked = maybeDeferred(self.replicas[replica].call, request, _Operator())
+        if self.stepped is not None:
+            self.stepped(self.replicas[replica])
+        return asked
 
     def _refused(self, reason: Failure, replica: Replica) -> Failure | None:
         """The former release takes no file that a later one has opened."""
@@ -234,6 +315,7 @@ class SimulatedCluster:
         """End these processes, as SIGKILL or a power cut does."""
         for name in names:
             del self.replicas[name]
+            self.books.pop(name, None)
             self.world.hosts[name].crash(power_lost=power_lost)
 
     def all_count(self, group: str) -> bool:
@@ -241,13 +323,15 @@ class SimulatedCluster:
 
         One with an old copy of a file that was replaced believes in it for a while.
         """
+        roster = self.roster(group)
         return all(
             (replica := self.replicas.get(member)) is not None
             and replica.gate.state == "alive"
             and replica.status().role not in ("learner", "-")
             and replica.raft is not None
-            and not replica.raft.uncounted
-            for member in self.topology.group(group).names
+            and replica.raft.uncounted.isdisjoint(roster.members)
+            and (not self.changes or replica.raft.rosters.latest.index == roster.index)
+            for member in roster.members
         )
 
     def leader(self, group: str) -> str | None:
@@ -291,7 +375,8 @@ class SimulatedCluster:
             chance = self.random(f"{host} release").random()
             if chance < FORMER_CLIENTS:
                 return self._former.clients(self._written, seams, host)
-        return group_clients(self.configuration, seams, host)
+        book = self._book(host, self._plan)
+        return group_clients(self.configuration, seams, host, book=book)
 
     def seams(self, host: str) -> Seams:
         """What a customer's host has of an outside."""
@@ -332,6 +417,12 @@ class SimulatedCluster:
         """A replica's file, as any other program sees and changes it."""
         file = self.world.hosts[name].disk.files[self._plan.database(name)]
         return file.connection.cursor()
+
+
+def _having(plan: Plan, group: Group) -> Plan:
+    """The same, with another line for a group in the configuration."""
+    topology = plan.configuration.topology.having(group)
+    return Plan(replace(plan.configuration, topology=topology), topology.names)
 
 
 def _rows(cursor: Any, table: str) -> list[Any]:

@@ -73,6 +73,9 @@ FAULTS: Final = (
 FAULT_SHARES: Final = (0.1, 0.2, 0.45)
 """How many of all kinds a run has: with few, each of them strikes often."""
 
+CHANGING: Final = 0.4
+"""In how many of the runs without an upgrade the members change."""
+
 UPGRADED: Final = 1 / 3
 """How many runs begin with another release, where there is one."""
 
@@ -97,6 +100,7 @@ class Options:
     :ivar former: where the release is that the cluster is upgraded from, None where it
         has always had this one.
     :ivar large_files: whether replicas start unchecked, unless bytes are flipped.
+    :ivar changes: whether members are added and removed; never during an upgrade.
     :ivar sale: as ``roaming``, ``following`` and ``terms`` (:class:`Demand`).
     """
 
@@ -122,6 +126,7 @@ class Options:
     user_timeout: bool = True
     former: Path | None = None
     large_files: bool = False
+    changes: bool = False
     sale: int = 0
     roaming: bool = False
     following: bool = False
@@ -219,6 +224,7 @@ def draw(seed: int, former: Path | None = None) -> Options:
         user_timeout=Random(f"{seed} user timeout").random() < 0.7,
         former=former if Random(f"{seed} upgrade").random() < UPGRADED else None,
         large_files=Random(f"{seed} large files").random() < 0.3,
+        changes=Random(f"{seed} changes").random() < CHANGING,
         sale=random.choice((0, 0, 0, 8, 30)),
         roaming=random.random() < 0.5,
         following=random.random() < 0.4,

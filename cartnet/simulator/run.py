@@ -110,6 +110,7 @@ class Run:
         # known limit, which the checks would find.
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
+        self.cluster.changes = options.changes and former is None
         world = self.cluster.world
         self._seed = seed
         self._options = options
@@ -212,6 +213,12 @@ class Run:
         self._await(
             "L1 all groups accept writes", SERVING_SECONDS_MAX, self.crowd.unproven
         )
+        if self.nemesis.changes is not None:
+            self._await(
+                "R9 L1 learners vote, and all know who was removed",
+                SETTLING_SECONDS_MAX,
+                self.nemesis.changes.unfinished,
+            )
         self._await(
             "S10 customers have answers",
             ANSWERING_SECONDS_MAX,

@@ -55,7 +55,9 @@ class Owner:
     @classmethod
     def of(cls, cluster: str, group: Group, replica: str) -> Owner:
         members = tuple((member.name, member.address) for member in group.members)
-        return cls(cluster, group.name, replica, members, group.members_hash, not group.vacant)
+        return cls(
+            cluster, group.name, replica, members, group.members_hash, not group.vacant
+        )
 
 
 def is_fresh(cursor: Cursor) -> bool:
@@ -222,7 +224,11 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
             " change `data` in the configuration"
         )
     # A group that has not formed has nothing but addresses to know its members by.
-    if meta["members_hash"] != owner.members_hash and owner.founds and not founders(meta):
+    if (
+        meta["members_hash"] != owner.members_hash
+        and owner.founds
+        and not founders(meta)
+    ):
         raise StartError(
             f"{path} was made for other members of group {owner.group}:"
             f" {_difference(meta['members'], owner)}; restore the configuration, or"

@@ -90,7 +90,14 @@ def take(cursor: Cursor) -> Snapshot:
         file.close()
         raise
     return Snapshot(
-        last_index, last_term, owner.founders(meta), digest, version(Tables(cursor)), owner.roster(meta), file, ends
+        last_index,
+        last_term,
+        owner.founders(meta),
+        digest,
+        version(Tables(cursor)),
+        owner.roster(meta),
+        file,
+        ends,
     )
 
 

@@ -98,7 +98,9 @@ class Identity(
 
     def told_to(self, version: int) -> Identity:
         """As much of it as one can read who speaks ``version``."""
-        return self if version >= versions.ROSTERS else replace(self, address="", epoch=0)
+        return (
+            self if version >= versions.ROSTERS else replace(self, address="", epoch=0)
+        )
 
     @property
     def brief(self) -> Identity:

@@ -35,7 +35,8 @@ class Pinned:
     options: dict[str, Any] = field(default_factory=dict)
 
     def run(self, name: str | None, seed: int) -> Outcome:
-        drawn = replace(draw(seed), large_files=False, **self.options)
+        drawn = replace(draw(seed), large_files=False, changes=False)
+        drawn = replace(drawn, **self.options)
         if name is None:
             return Run(seed, drawn).run(MINUTES)
         return run(MUTANTS[name], seed, MINUTES, drawn, source())

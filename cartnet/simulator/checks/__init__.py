@@ -6,6 +6,7 @@ Each stands outside the product and remembers the one true history.
 Read in this order::
 
     consensus.py       R1 R2 R4 R8, S1: the replicas' Rafts, after each of their steps
+    members.py         R9: the rosters in their logs, and whom they take for voters
     files.py           R3 R5 R7: their files, after each transaction
     votes.py           R7: what replicas say, against what their disks have
     requests.py        R12 S10: what replicas' calls ask of the log, and are told

@@ -5,9 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, cast
 
 from cartnet.consensus.quorum import majority
+from cartnet.simulator.checks.members import Members, voters_of
 
 if TYPE_CHECKING:
     from cartnet.consensus.leader import Leader
+    from cartnet.consensus.messages import Roster
     from cartnet.consensus.raft import Raft
     from cartnet.simulator.checks.files import Files
     from cartnet.simulator.checks.truth import Truth
@@ -21,6 +23,7 @@ class Consensus:
         self._truth = truth
         self._files = files
         self._tally = tally
+        self._members = Members(truth, tally)
         self._leaders: dict[int, str] = {}
         # By index, the term of whoever first showed the entry committed: that in which
         # it was, or a later one.
@@ -34,7 +37,12 @@ class Consensus:
         """
         seen = self._seen.get(name)
         if seen is None or seen.raft is not raft:
-            seen = self._seen[name] = _Seen(raft)
+            seen = self._seen[name] = _Seen(raft, self._members.look(name, raft, 0))
+        before = seen.roster
+        if seen.end != (end := (raft.log.last_index, raft.log.last_term)):
+            seen.end = end
+            seen.roster = self._members.look(name, raft, seen.commit_index)
+        self._members.check_voters(name, raft, seen.roster)
         if raft.leads:
             self._check_leader(name, raft, seen)
             # Of another release it is another class.
@@ -57,7 +65,7 @@ class Consensus:
             raft.log.last_index,
         )
         if changed:
-            self._check_commits(name, raft, seen)
+            self._check_commits(name, raft, seen, before)
         if raft.leads:
             seen.led_term, seen.last = raft.term, _last(raft)
         else:
@@ -79,7 +87,9 @@ class Consensus:
             raft.applied_index,
         )
 
-    def _check_commits(self, name: str, raft: Raft, seen: _Seen) -> None:
+    def _check_commits(
+        self, name: str, raft: Raft, seen: _Seen, before: Roster
+    ) -> None:
         if seen.led_term == raft.term and raft.commit_index > seen.commit_index:
             self._tally.require(
                 "R4 a leader commits by an entry of its own term",
@@ -101,21 +111,25 @@ class Consensus:
             command = bytes(entry.command)
             if self._truth.commit(name, index, entry.term, command):
                 self._committed_in[index] = raft.term
-                self._check_durable(name, index, entry.term)
+                self._check_durable(name, index, entry.term, before, seen.roster)
         seen.commit_index, seen.applied = raft.commit_index, raft.applied_index
         self._truth.applied_index = max(self._truth.applied_index, seen.applied)
 
-    def _check_durable(self, name: str, index: int, term: int) -> None:
-        """A majority's disks have what is committed, at the moment it first is (S1)."""
-        group = self._truth.group
+    def _check_durable(
+        self, name: str, index: int, term: int, *rosters: Roster
+    ) -> None:
+        """A majority's disks have what is committed, at the moment it first is (S1).
+
+        :param rosters: the last of its log, before and after the step.
+        """
         having = [
             member
-            for member in group.names
+            for member in self._files.durable
             if self._files.holds(member, index, term) and self._counts(member)
         ]
         self._tally.require(
             "S1 R9 a majority that counts has synced what is committed",
-            len(having) >= majority(len(group.members)),
+            any(_are_majority(having, roster) for roster in rosters),
             name,
             " commits ",
             index,
@@ -199,6 +213,19 @@ class Consensus:
                 " of ",
                 term,
             )
+        voted = [
+            v for v in seen.roster.members if self._files.binds(v, raft.term, name)
+        ]
+        self._tally.require(
+            "R9 S2 a leader has the votes of a majority of its roster",
+            _are_majority(voted, seen.roster),
+            f"{name} leads {raft.term} by {voted} of {seen.roster}",
+        )
+
+
+def _are_majority(names: list[str], roster: Roster) -> bool:
+    voters = voters_of(roster)
+    return len(voters.intersection(names)) >= majority(len(voters))
 
 
 _Last = tuple[int, int, bytes]
@@ -235,10 +262,14 @@ class _Seen:
 
     :ivar led_term: the term that it led, 0 where it did not lead.
     :ivar last: the last entry of its log while it led.
+    :ivar roster: the last one of its log, and
+    :ivar end: index and term of the last entry then.
     """
 
-    def __init__(self, raft: Raft) -> None:
+    def __init__(self, raft: Raft, roster: Roster) -> None:
         self.raft = raft
+        self.roster = roster
+        self.end = raft.log.last_index, raft.log.last_term
         self.commit_index = 0
         self.applied = 0
         self.led_term = 0

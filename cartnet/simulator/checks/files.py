@@ -164,7 +164,8 @@ class Files:
     def _begun(self, name: str, generation: int, file: File) -> Durable:
         """A replica has started on its first disk, or on what was put in its place."""
         file_id = owner.read(file.plain_cursor())["file_id"]
-        self.founding.setdefault(name, file_id)
+        if name in self._truth.group.names:
+            self.founding.setdefault(name, file_id)
         former = self.durable.get(name)
         is_whole = not file.disk.hurt or (
             former is not None and _is_kept(former, file, file_id)

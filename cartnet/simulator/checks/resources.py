@@ -15,16 +15,18 @@ CALLS_AT_PEACE_MAX: Final = 16
 def excess(cluster: SimulatedCluster) -> str | None:
     """What a replica holds that it cannot need while nothing happens, or None."""
     world = cluster.world
+    # To find the members each process has clients of its own, of every group.
+    finding = 2 if cluster.changes else 0
     for name in cluster.replicas:
         calls = len(world.hosts[name].seams.clock.getDelayedCalls())
-        if calls > CALLS_AT_PEACE_MAX:
+        if calls > CALLS_AT_PEACE_MAX + finding * len(cluster.topology.groups):
             return f"{name} has {calls} delayed calls"
         # An end whose other one died in silence, perhaps before it was established, is
         # the kernel's to find, by keep-alive.
         living = [e for e in world.network.ends(name) if e.other.is_established]
         others = Counter(end.remote for end in living)
         for other, ends in others.items():
-            if ends > _connections_max(cluster, name, other):
+            if ends > _connections_max(cluster, name, other) + finding:
                 return f"{name} has {ends} connections with {other}"
     return None
 

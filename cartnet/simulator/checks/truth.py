@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from cartnet import versions
-from cartnet.consensus.messages import Admission, Upgrade, group_command
+from cartnet.consensus.messages import Admission, Roster, Upgrade, group_command
 
 if TYPE_CHECKING:
     from cartnet.topology.groups import Group
@@ -22,6 +22,7 @@ class Truth:
         as such an entry is committed, before their replicas know.
     :ivar upgrades: the versions that entries have raised the group's to, by index.
     :ivar applied_index: through which somebody has applied.
+    :ivar roster: the last one that is committed, if any.
     :ivar led_term: the greatest term that had a leader.
     :ivar digests: of the tables after an index, with who was seen to have it first.
     """
@@ -34,6 +35,7 @@ class Truth:
     upgrades: dict[int, int] = field(default_factory=dict)
     applied_index: int = 0
     led_term: int = 0
+    roster: Roster | None = None
 
     def version(self, index: int) -> int:
         """Return the version that the group speaks at an index."""
@@ -64,6 +66,8 @@ class Truth:
             match group_command(command):
                 case Admission(admit=admitted, file=file):
                     self.admitted[admitted] = file
+                case Roster() as roster:
+                    self.roster = roster
                 case Upgrade(upgrade=version):
                     self.upgrades[index] = version
         return known is None

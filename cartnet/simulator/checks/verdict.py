@@ -54,6 +54,7 @@ class Checks:
         cluster.stepped = self.stepped
         cluster.started = self.started
         cluster.stopped = self.stopped
+        cluster.provided = self._watch_disk
         for group in cluster.topology.groups:
             votes = Votes(group, self._files[group.name], tally)
             cluster.world.heard.append(votes.hear)
@@ -81,6 +82,8 @@ class Checks:
         raft = replica.raft
         if raft is not None and not replica.failed.called:
             self._consensus[replica.group.name].stepped(replica.name, raft)
+            if roster := self._truths[replica.group.name].roster:
+                self._cluster.rosters[replica.group.name] = roster
             self._requests[replica.group.name].stepped(replica)
             if self._moments is not None and replica.group.name == "it":
                 self._moments.look()
@@ -143,8 +146,8 @@ class Checks:
         handling.check_places(shards, inventory, self._tally)
         for book in shards:
             handling.check_returned(book, inventory, self._tally)
-        for name, truth in self._truths.items():
-            self._check_tables(truth.group, replayed[name])
+        for group in self._cluster.topology.groups:
+            self._check_tables(group, replayed[group.name])
         if crowd.wanted is not None:
             price_and_stock = "SELECT price, stock FROM items WHERE item = ?"
             row = replayed["it"].execute(price_and_stock, (crowd.wanted,)).fetchone()

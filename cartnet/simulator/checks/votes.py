@@ -19,7 +19,7 @@ class Votes:
     """Listens to one group."""
 
     def __init__(self, group: Group, files: Files, tally: Tally) -> None:
-        self._names = group.names
+        self._is_ours = group.could_name
         self._files = files
         self._tally = tally
         self._given: dict[tuple[str, int], str] = {}
@@ -29,7 +29,7 @@ class Votes:
 
         :raises Incorrect: it tells of a vote that must not be.
         """
-        if _MARK not in data or source not in self._names or target not in self._names:
+        if _MARK not in data or not (self._is_ours(source) and self._is_ours(target)):
             return
         for line in data.splitlines():
             try:

@@ -12,5 +12,6 @@ Read in this order::
     replays.py    old messages that arrive once more
     disks.py      slow, stalled, full, failing, wiped, old and damaged ones
     clocks.py     wall clocks that jump
+    members.py    replicas that are added and removed
     rollout.py    the upgrade from another release, with its mishaps
 """

@@ -23,7 +23,7 @@ class Links:
         self._victims = victims
         self._random = victims.random
         self._network = victims.cluster.world.network
-        self._topology = victims.cluster.topology
+        self._cluster = victims.cluster
         self._customers = customers
 
     def partition(self) -> bool:
@@ -99,10 +99,10 @@ class Links:
 
     def group_cut(self) -> bool:
         """One group does not reach another, as a whole."""
-        if len(self._topology.groups) < 2:
+        if len(self._cluster.topology.groups) < 2:
             return False
         one = self._random.choice(self._victims.groups)
-        others = [group for group in self._topology.groups if group is not one]
+        others = [group for group in self._cluster.topology.groups if group is not one]
         self._network.partition(one.names, self._random.choice(others).names)
         return True
 
@@ -138,7 +138,7 @@ class Links:
         delay = self._random.choice((0.01, 0.05, 0.2, 1.0))
         others = [
             other
-            for other in self._topology.names
+            for other in self._cluster.topology.names
             if other != name and self._random.random() < CHOSEN
         ]
         for other in others:

@@ -10,6 +10,7 @@ from cartnet.simulator.faults.disks import Disks
 from cartnet.simulator.faults.failpoints import Failpoints
 from cartnet.simulator.faults.frames import Frames
 from cartnet.simulator.faults.links import Links
+from cartnet.simulator.faults.members import Changes
 from cartnet.simulator.faults.processes import Processes
 from cartnet.simulator.faults.replays import Replays
 from cartnet.simulator.faults.victims import Victims
@@ -29,6 +30,7 @@ class Nemesis:
     """Strikes between two runs of the clock, never within a step of a replica.
 
     :ivar told: told what it does.
+    :ivar changes: of members, where the run has any.
     """
 
     def __init__(
@@ -45,6 +47,7 @@ class Nemesis:
         self._told = told
         self._random = cluster.world.random("faults")
         victims = self._victims = Victims(cluster, self._random, options.target)
+        self.changes = Changes(victims, tally, told) if cluster.changes else None
         processes = self._processes = Processes(victims, tally)
         failpoints = self._failpoints = Failpoints(victims, tally, processes.kill)
         links, disks = Links(victims, customers), Disks(victims, options.disk, tally)
@@ -101,6 +104,8 @@ class Nemesis:
 
     def strike(self) -> None:
         """Do something, or mend something."""
+        if self.changes is not None:
+            self.changes.strike()
         if self._random.random() < RELIEF:
             self._relieve()
             return

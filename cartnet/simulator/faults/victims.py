@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from random import Random
 
     from cartnet.simulator.cluster import SimulatedCluster
+    from cartnet.topology.groups import Group
 
 GROUP_MIN: Final = 3
 """In smaller groups one disk is no minority: they stop without it, and say so."""
@@ -24,12 +25,25 @@ class Victims:
     ) -> None:
         self.cluster = cluster
         self.random = random
-        self.groups = [
-            group
-            for group in cluster.topology.groups
-            if target is None or group.name == target
-        ]
-        self.names = [name for group in self.groups for name in group.names]
+        self._target = target
+        self._risked: set[str] = set()
+
+    @property
+    def groups(self) -> list[Group]:
+        groups = self.cluster.topology.groups
+        return [group for group in groups if self._target in (None, group.name)]
+
+    @property
+    def names(self) -> list[str]:
+        return [name for group in self.groups for name in group.names]
+
+    def has_all_files(self, group: str) -> bool:
+        """Whether none is lost or hurt: of fewer voters it might be no minority."""
+        hosts, members = self.cluster.world.hosts, self.cluster.roster(group).members
+        is_hurt = any(hosts[name].disk.hurt for name in members)
+        if not is_hurt and self.cluster.all_count(group):
+            self._risked.discard(group)
+        return group not in self._risked
 
     def any(self) -> str:
         return self.random.choice(self.names)
@@ -67,14 +81,21 @@ class Victims:
             if member not in self.cluster.replicas:
                 self.cluster.start(member)
         self.cluster.run_for(MEETING_SECONDS)
-        return name if self.cluster.all_count(group.name) else None
+        voters = self.cluster.roster(group.name).voters
+        is_minority = name in voters and len(voters) >= GROUP_MIN
+        if not (is_minority and self.cluster.all_count(group.name)):
+            return None
+        self._risked.add(group.name)
+        return name
 
     def spares(self) -> list[str]:
         """One such, and at times as many as may be lost at once: two of five."""
         name = self.spare()
         if name is None:
             return []
-        others = [*self.cluster.topology.group_of(name).names]
+        others = [
+            *self.cluster.roster(self.cluster.topology.group_of(name).name).members
+        ]
         others.remove(name)
         more = self.random.randrange(len(others) // 2)
         return [name, *self.random.sample(others, more)]
