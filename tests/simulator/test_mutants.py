@@ -74,6 +74,17 @@ TWO_SHARDS = {"sizes": {"lb": 1, "s1": 1, "s2": 1, "it": 1}, "target": None}
 INVENTORY = {"sizes": {"lb": 1, "s1": 1, "it": 3}, "target": "it"}
 BALANCERS = {"sizes": {"lb": 3, "s1": 1, "it": 1}, "target": "lb"}
 
+CHANGING = {
+    **LONELY,
+    "changes": True,
+    "pause_seconds": 0.2,
+    "think_seconds": 0.6,
+    "sale": 0,
+    "terms": None,
+    "lexical": False,
+    "sizes": {"lb": 1, "s1": 3, "it": 1},
+}
+
 PINNED = {
     "M1": pinned(1, "S1"),
     "M2": pinned(1, "R7"),
@@ -192,6 +203,15 @@ PINNED = {
     "M111": pinned(1, "R5 S4", **BUSY),
     "M112": pinned(1, "S4", "crash", **BUSY, log_kept=5),
     "M113": pinned(2, "R12", "product pause", **BUSY),
+    "M120": pinned(1, "R9", "transfer", **CHANGING),
+    "M121": pinned(1, "R9", "transfer", **CHANGING),
+    "M122": pinned(1, "R9", "transfer", **CHANGING),
+    "M123": pinned(1, "R9", "transfer", **CHANGING),
+    "M124": pinned(1, "R9", "transfer", **CHANGING),
+    "M125": pinned(1, "R9", "transfer", **CHANGING, log_kept=5),
+    "M126": pinned(1, "R9", "transfer", **CHANGING),
+    "M127": pinned(1, "R9", "transfer", **CHANGING),
+    "M128": pinned(1, "R9", "transfer", **CHANGING),
 }
 """Where each is caught."""
 

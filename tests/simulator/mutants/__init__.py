@@ -5,6 +5,7 @@ as a context lasts; the product has no switch for them. Read in this order::
 
     mutant.py       one thing broken: its name, what is broken, and how
     consensus.py    the replicated log: votes, quorums, commits, snapshots, reads
+    members.py      who votes: rosters, learners, leaders that are removed
     storage.py      the disk: what is synced, kept, checked, and found again
     shop.py         the state machines: keys, carts, orders, stock, homes
     service.py      what stands around them: calls, coordinators, clients, feeds

@@ -13,6 +13,7 @@ from cartnet.tools.simulate import in_processes
 from tests.released import source
 from tests.simulator.mutants import (
     consensus,
+    members,
     orders,
     service,
     shop,
@@ -23,7 +24,7 @@ from tests.simulator.mutants.mutant import MUTANTS, Mutant
 
 __all__ = ["MUTANTS", "Found", "Mutant", "check_of", "run", "search", "search_all"]
 
-DEFINED_IN = (consensus, storage, shop, orders, service, upgrades)
+DEFINED_IN = (consensus, members, storage, shop, orders, service, upgrades)
 
 
 @dataclass(frozen=True)

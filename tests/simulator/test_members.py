@@ -1,0 +1,295 @@
+"""Real replicas whose group changes its members, or goes on from one file (R9)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.consensus.raft import Raft
+from cartnet.errors import Refused
+from cartnet.simulator.checks.verdict import Checks
+from cartnet.simulator.cluster import SimulatedCluster
+from cartnet.simulator.options import draw
+from cartnet.storage.owner import StartError
+from cartnet.storage.recovering import take_over
+from cartnet.workload.findings import Tally
+from tests.simulator.running import assert_clean
+
+A, B, C, D, E = (f"it{place}" for place in range(5))
+
+
+class Group(SynchronousTestCase):
+    """The inventory alone; nobody's configuration is edited unless a test does."""
+
+    def begin(self, size: int, *, checked: bool = True, log_kept: int = 1_000) -> None:
+        options = replace(
+            draw(1),
+            sizes={"lb": 1, "s1": 1, "it": size},
+            heartbeat=0.1,
+            election_timeout=0.6,
+            lexical=True,
+            log_kept=log_kept,
+        )
+        self.cluster = SimulatedCluster(1, options.configuration)
+        self.hosts = self.cluster.world.hosts
+        self.network = self.cluster.world.network
+        if checked:
+            Checks(self.cluster, Tally())
+        self.cluster.start(*self.cluster.topology.inventory.names)
+        self.until(lambda: self.cluster.leader("it") == A)
+        self.cluster.run_for(1)
+
+    def until(self, condition: Callable[[], bool]) -> None:
+        self.cluster.run_until(condition, seconds_max=15)
+
+    def raft(self, name: str) -> Raft:
+        raft = self.cluster.replicas[name].raft
+        assert raft is not None
+        return raft
+
+    def leader(self) -> str:
+        def is_ready() -> bool:
+            leader = self.cluster.leader("it")
+            return leader is not None and self.raft(leader).may_change
+
+        self.until(is_ready)
+        return str(self.cluster.leader("it"))
+
+    def call(self, call: str, **args: str) -> Any:
+        return self.cluster.do(self.cluster.ask(self.leader(), call, **args))
+
+    def add(self) -> None:
+        member = self.cluster.provide("it")
+        self.cluster.start(member.name)
+        self.call("add_replica", name=member.name, address=member.address)
+
+    def until_voters(self, *names: str) -> None:
+        """Run until these are the voters for all of them that run."""
+
+        def agrees(raft: Raft | None) -> bool:
+            return (
+                raft is not None
+                and raft.admitted
+                and raft.applied_index >= raft.rosters.latest.index
+                and set(raft.voters) == set(names)
+            )
+
+        running = self.cluster.replicas
+        self.until(lambda: all(agrees(running[n].raft) for n in names if n in running))
+
+    def empty(self, *names: str) -> None:
+        self.cluster.kill(*names)
+        for name in names:
+            self.hosts[name].disk.wipe()
+
+    def founders(self, name: str) -> dict[str, str]:
+        return self.cluster.replicas[name].identity().founders
+
+
+class ChangeTests(Group):
+    def refusal(self, call: str, **args: str) -> str:
+        return self.assertRaises(Refused, self.call, call, **args).code
+
+    def test_three_five_three(self) -> None:
+        """Newcomers vote, by snapshots too; a leader goes, and knows that it has."""
+        self.begin(3, log_kept=2)
+        self.add()
+        self.add()
+        self.until_voters(A, B, C, D, E)
+
+        self.call("remove_replica", name=A)
+        self.assertLess(
+            self.cluster.run_until(lambda: self.raft(B).leads, seconds_max=5), 0.2
+        )
+        seats = self.call("remove_replica", name=B)
+
+        self.assertEqual(([*seats.members], seats.places), ([C, D, E], 5))
+        self.assertEqual(self.call("remove_replica", name=B), seats)
+        status = self.cluster.replicas[A].status()
+        self.assertEqual((status.role, status.removed), ("learner", True))
+
+    def test_refusals(self) -> None:
+        self.begin(3)
+        taken = self.cluster.topology.member(B).address
+        self.assertEqual(
+            self.refusal("add_replica", name=D, address="d"), "bad_request"
+        )
+        self.assertEqual(self.refusal("add_replica", name=E, address="d:1"), "conflict")
+        self.assertEqual(self.refusal("add_replica", name=D, address=taken), "conflict")
+        self.assertEqual(self.refusal("remove_replica", name=D), "not_found")
+        self.cluster.kill(C)
+        self.until(lambda: C not in self.raft(A).connected)
+        self.assertEqual(self.refusal("remove_replica", name=B), "conflict")
+        self.call("remove_replica", name=C)
+        self.assertEqual(self.refusal("add_replica", name=C, address="c:1"), "conflict")
+        self.call("remove_replica", name=B)
+        self.assertEqual(self.refusal("remove_replica", name=A), "conflict")
+
+    def test_only_the_removed_has_its_removal(self) -> None:
+        """The other needs its vote and cannot get it: it has to lead once more."""
+        self.begin(2)
+        self.cluster.ask(A, "remove_replica", name=A)
+        self.cluster.kill(B)
+        self.until(lambda: self.raft(A).synced_index == self.raft(A).log.last_index)
+        self.cluster.kill(A)
+        self.cluster.start(A, B)
+
+        self.until_voters(B)
+        self.assertEqual(self.leader(), B)
+
+    def test_power_cut_at_the_promotion(self) -> None:
+        """The second voter knows of its admission, though not of its promotion."""
+        self.begin(1)
+        self.add()
+        self.hosts[B].disk.tearing = True
+        self.until(lambda: B in self.raft(A).voters)
+        self.cluster.kill(B, power_lost=True)
+        self.until(lambda: self.raft(A).synced_index == self.raft(A).log.last_index)
+        self.cluster.kill(A, power_lost=True)
+        self.cluster.start(A, B)
+
+        self.until_voters(A, B)
+        self.assertEqual(self.leader(), A)
+
+    def test_a_sleeper_elects_a_stranger(self) -> None:
+        """All whom it knew are gone, and the only other voter needs its vote."""
+        self.begin(3)
+        self.cluster.kill(C)
+        self.add()
+        self.until_voters(A, B, C, D)
+        self.call("remove_replica", name=B)
+        self.cluster.kill(A, B)
+        self.cluster.start(C)
+
+        self.until_voters(A, C, D)
+        self.assertEqual(self.leader(), D)
+
+    def test_the_only_founder_loses_its_file(self) -> None:
+        """Its configuration names it alone, yet it founds no second group."""
+        self.begin(1)
+        self.add()
+        self.add()
+        self.until_voters(A, B, C)
+        self.empty(A)
+        self.cluster.start(A)
+
+        self.until_voters(A, B, C)
+        self.assertEqual(self.founders(A).keys(), {A, B, C})
+
+    def test_nobody_founds_with_a_marked_one(self) -> None:
+        self.begin(2)
+        self.add()
+        self.until_voters(A, B, C)
+        self.empty(A, B, C)
+        self.hosts[A].disk.marks.clear()
+        self.cluster.start(A, B)
+        self.cluster.run_for(5)
+
+        self.assertEqual((self.founders(A), self.founders(B)), ({}, {}))
+
+    def test_newcomers_alone(self) -> None:
+        """A line with a vacant place founds nothing."""
+        self.begin(1)
+        self.cluster.provide("it")
+        self.cluster.retire(A)
+        self.cluster.start(B)
+        self.cluster.run_for(3)
+
+        self.assertEqual(self.founders(B), {})
+
+    def test_the_configuration_changes_no_majority(self) -> None:
+        self.begin(2)
+        self.cluster.retire(B)
+        self.cluster.kill(A)
+        self.cluster.start(A)
+        self.cluster.run_for(3)
+
+        self.assertEqual((self.raft(A).voters, self.raft(A).leads), ((A, B), False))
+
+    def test_under_faults(self) -> None:
+        outcome = assert_clean(
+            3,
+            changes=True,
+            sizes={"lb": 1, "s1": 3, "it": 1},
+            target="s1",
+            faults=("crash", "partition", "wiped disk"),
+            pause_seconds=0.3,
+            users=1,
+            sale=0,
+        )
+        self.assertGreater(outcome.tally.reached["a roster was appended"], 0)
+
+
+class RecoveryTests(Group):
+    """The checkers know one history, which a recovery leaves: they stay away."""
+
+    def recover(self, name: str, now_ms: int = 1_000) -> None:
+        take_over(self.cluster.plain_cursor(name), now_ms)
+        self.cluster.start(name)
+
+    def epochs(self, *names: str) -> set[int]:
+        return {self.cluster.replicas[name].identity().epoch for name in names}
+
+    def assert_whole(self, *names: str, epoch: int = 1_000) -> None:
+        self.until(lambda: self.epochs(*names) == {epoch})
+        self.until_voters(*names)
+        self.cluster.run_for(1)
+        for name in names:
+            self.assertEqual(self.cluster.tables(name), self.cluster.tables(names[0]))
+
+    def test_the_old_majority_returns(self) -> None:
+        """It has gone on meanwhile, and gives that up."""
+        self.begin(3, checked=False)
+        self.cluster.kill(C)
+        self.call("remove_replica", name=C)
+        self.recover(C)
+
+        self.assert_whole(A, B, C)
+
+    def test_all_founders_are_fenced(self) -> None:
+        """With empty files and the first configuration they found nothing."""
+        self.begin(2, checked=False)
+        self.add()
+        self.until_voters(A, B, C)
+        self.cluster.kill(C)
+        self.recover(C)
+        self.until(lambda: all(self.hosts[n].disk.generation for n in (A, B)))
+        self.cluster.kill(C)
+        self.cluster.run_for(3)
+        self.assertIsNone(self.cluster.leader("it"))
+        self.cluster.start(C)
+
+        self.assert_whole(A, B, C)
+
+    def test_an_empty_file_between_both(self) -> None:
+        """It ends in the new epoch, and fences whom the survivor cannot reach."""
+        self.begin(5, checked=False)
+        self.cluster.kill(E)
+        self.empty(D)
+        self.network.partition([E], [A, B, C])
+        self.recover(E)
+        self.cluster.start(D)
+        self.until(lambda: self.epochs(A, B, C) == {1_000})
+        self.network.heal()
+
+        self.assert_whole(A, B, C, D, E)
+
+    def test_the_later_of_two_wins(self) -> None:
+        self.begin(3, checked=False)
+        self.cluster.kill(A, B, C)
+        self.recover(A)
+        self.assertEqual(self.leader(), A)
+        self.recover(B, now_ms=2_000)
+
+        self.assert_whole(A, B, epoch=2_000)
+        self.assertEqual(self.call("remove_replica", name=C).learners, ())
+
+    def test_not_from_a_removed_one(self) -> None:
+        self.begin(2)
+        self.call("remove_replica", name=A)
+        self.cluster.kill(A)
+
+        self.assertRaises(StartError, self.recover, A)
