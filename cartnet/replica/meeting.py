@@ -11,8 +11,8 @@ from twisted.python.failure import Failure
 
 from cartnet import versions
 from cartnet.limits import HELLO_AGAIN_SECONDS, TICK_SECONDS
-from cartnet.replica.driver import Outdated
 from cartnet.replica.contacts import Contacts
+from cartnet.replica.driver import Outdated
 from cartnet.shop.group import group_id
 from cartnet.shop.tables import NotInMemory
 from cartnet.storage.transaction import Write

@@ -10,7 +10,6 @@ from contextlib import closing
 from pathlib import Path
 
 import msgspec
-from cartnet.storage.recovering import latest_roster
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
@@ -18,11 +17,12 @@ from cartnet.consensus.messages import Roster, Upgrade
 from cartnet.storage import marks
 from cartnet.storage.journal import NULL_COMMAND
 from cartnet.storage.lock import FileLock
+from cartnet.storage.recovering import latest_roster
 from cartnet.tools import check, recover
 from cartnet.tools.failure import ToolError
 from cartnet.topology.configuration import Configuration
-from tests import TOP
 from tests.storage.doubles import sqlite
+from tests.test_readme import TOP
 from tests.tools.cluster_files import GroupFiles, done, topology
 
 GROUP = topology().group("s1")
