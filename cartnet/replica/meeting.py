@@ -280,7 +280,9 @@ class Meeting:
         if not raft.rosters.latest.index:
             raft.rosters.replace(self._membership.first_roster(founders))
             raft.regroup()
-        kept = self._storage.write(Write(founders=founders, epoch=self._formation.epoch))
+        kept = self._storage.write(
+            Write(founders=founders, epoch=self._formation.epoch)
+        )
         kept.addCallback(self._founded).addErrback(self._failed)
 
     def _founded(self, _: object) -> None:
