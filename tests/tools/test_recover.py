@@ -21,8 +21,8 @@ from cartnet.storage.recovering import latest_roster
 from cartnet.tools import check, recover
 from cartnet.tools.failure import ToolError
 from cartnet.topology.configuration import Configuration
-from tests import TOP
 from tests.storage.doubles import sqlite
+from tests.test_readme import TOP
 from tests.tools.cluster_files import GroupFiles, done, topology
 
 GROUP = topology().group("s1")
