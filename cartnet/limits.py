@@ -306,9 +306,9 @@ APPLY_AT_ONCE_MAX: Final = 256
 """More committed entries are not applied between two events, but in a transaction."""
 
 SESSIONS_READ_AHEAD_MAX: Final = 20_000
-SESSIONS_READ_AT_ONCE_MAX: Final = 64
-"""The newest sessions, with their carts, are read into memory after a start: so many in
-all, and in each tick in which nothing is being written."""
+ROWS_READ_AHEAD_MAX: Final = 512
+"""The newest sessions, with their carts, are read into memory after a start: about so
+many rows in each tick in which nothing is being written."""
 
 STATEMENT_ROWS: Final = (128, 16, 4, 1)
 """How many rows one statement writes behind: the most of these that are left."""
@@ -324,9 +324,11 @@ entries; what is applied at once waits for its ticks."""
 UNFLUSHED_TICKS_MAX: Final = 20
 """For so long the tables may be behind what was applied."""
 
-DIGEST_ENTRIES: Final = 4_096
+DIGEST_ENTRIES: Final = 1_024
+DIGEST_ENTRIES_BATCHED: Final = 4_096
 """After every so many entries the digest of the tables is recorded for comparison, so
-they are never further behind. A multiple of the 1,024 of releases before 0.5.0."""
+they are never further behind. The second holds from version 6 on: all members of a
+group have to record the same ones."""
 
 DIGESTS_COMPARED_MAX: Final = 64
 """Indexes of which a replica remembers digests, to compare them with others'."""

@@ -174,9 +174,9 @@ def forget_user(tables: Tables, username: str) -> None:
     tables.note((_USED, username), (0, b""))  # Whoever is called that next begins anew.
 
 
-def read_ahead(tables: Tables, username: str) -> None:
-    """Have in memory what a user's next key needs."""
-    _used(tables, username)
+def read_ahead(tables: Tables, username: str) -> int:
+    """Have in memory what a user's next key needs; say how many keys that tells of."""
+    return len(_used(tables, username)[1]) // _PRINT_BYTES
 
 
 def _used(tables: Tables, username: str) -> tuple[int, bytes]:

@@ -16,6 +16,7 @@ import msgspec
 from cartnet.limits import OBJECTS_KEPT_MAX, STATEMENT_ROWS
 from cartnet.shop.layout import LAYOUTS, Layout, Row, Table
 from cartnet.shop.rows import Changes, differences
+from cartnet.shop.state import Cart
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -183,8 +184,10 @@ class Tables:
         is. Whatever has changed since is in memory, and stays as it is there.
         """
         for address, found in read._known.items():
-            if len(self._known) + self.held >= OBJECTS_KEPT_MAX:
+            if len(self._known) + self.held >= OBJECTS_KEPT_MAX // 2:
                 return
+            if found is None and address[0] != Cart.__name__:
+                continue  # Anybody can make up sessions and items, but not users.
             if LAYOUTS[address[0]].kept is True and address not in self._known:
                 self._known[address] = found
                 self.held += len(getattr(found, "lines", ()))

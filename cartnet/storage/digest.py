@@ -16,7 +16,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from cartnet.limits import DIGEST_ENTRIES, DIGESTS_KEPT_MAX
+from cartnet import versions
+from cartnet.limits import DIGEST_ENTRIES, DIGEST_ENTRIES_BATCHED, DIGESTS_KEPT_MAX
 from cartnet.shop.layout import HASH_BYTES, hashed
 from cartnet.shop.state import TABLES
 from cartnet.storage import journal
@@ -107,13 +108,14 @@ def replace(tables: Tables, digest: str) -> None:
     tables.change = 0
 
 
-def due(index: int, command: bytes) -> bool:
+def due(index: int, command: bytes, version: int = versions.FIRST) -> bool:
     """Say whether the digest after this entry is one to record.
 
     Besides every ``DIGEST_ENTRIES`` that is so for entries without a command: a
     leader's first, and the markers by which slow traffic is compared too.
     """
-    return index % DIGEST_ENTRIES == 0 or command == journal.NULL_COMMAND
+    every = DIGEST_ENTRIES if version < versions.BATCHED else DIGEST_ENTRIES_BATCHED
+    return index % every == 0 or command == journal.NULL_COMMAND
 
 
 def open_tables(

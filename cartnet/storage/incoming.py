@@ -106,6 +106,7 @@ class Incoming:
         digest.replace(tables, expected_digest)
         schema.keep(cursor)
         journal.replace(cursor, last_index, last_term)
+        writer.version = max(writer.version, version)
         writer.applied_index, writer.journal = last_index, None
         if founders:
             owner.save_founders(cursor, founders)

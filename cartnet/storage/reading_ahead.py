@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 
 from cartnet.limits import (
     OBJECTS_KEPT_MAX,
+    ROWS_READ_AHEAD_MAX,
     SESSIONS_READ_AHEAD_MAX,
-    SESSIONS_READ_AT_ONCE_MAX,
 )
-from cartnet.shop import keys
-from cartnet.shop.state import Cart, Session
+from cartnet.shop import carts, keys
+from cartnet.shop.state import Session
 
 if TYPE_CHECKING:
     from cartnet.seams import Cursor
@@ -31,10 +31,11 @@ def newest_sessions(cursor: Cursor) -> list[str]:
 
 def read_some(writer: Writer, sessions: list[str]) -> None:
     """Read what goes with the last sessions of a list, and take them out of it."""
-    tables = writer.tables
-    for _ in range(min(len(sessions), SESSIONS_READ_AT_ONCE_MAX)):
+    tables, rows = writer.tables, 0
+    while sessions and rows < ROWS_READ_AHEAD_MAX:
+        rows += 1
         if (session := tables.get(Session, sessions.pop())) is not None:
-            tables.get(Cart, session.username)
-            keys.read_ahead(tables, session.username)
+            rows += 1 + len(carts.find(tables, session.username).lines)
+            rows += keys.read_ahead(tables, session.username)
     if tables.held > OBJECTS_KEPT_MAX // 2:  # The rest is for those who do come.
         sessions.clear()

@@ -213,7 +213,11 @@ class Storage:
         """
         if self._taking or self._ending:
             return ()
-        return apply(self._behind, entries, self._machine)
+        try:
+            return apply(self._behind, entries, self._machine)
+        except BaseException:
+            self._fence.close()  # The objects may have half of an entry.
+            raise
 
     @property
     def owes_digest(self) -> bool:
@@ -485,6 +489,7 @@ class Storage:
             self._unread = newest_sessions(cursor)
         state = journal.state(cursor)
         writer.applied_index = state.applied_index
+        writer.version = group.version(tables)
         starts = owner.count_start(cursor)
         meta = owner.read(cursor)
         base_index, base_term = journal.base(cursor)
@@ -510,7 +515,7 @@ class Storage:
             group_id=group.group_id(tables),
             starts=starts,
             lives=owner.lives(meta),
-            version=group.version(tables),
+            version=writer.version,
         )
 
     def _open_reader(self, recovered: Recovered) -> Recovered:

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import msgspec
 
+from cartnet import versions
 from cartnet.consensus.messages import Admission, Upgrade, group_command
 from cartnet.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, OBJECTS_UNWRITTEN_MAX
 from cartnet.shop import group
@@ -203,6 +204,7 @@ class Writer:
     :ivar cursor: of the transaction in hand.
     :ivar objects: the machine's.
     :ivar applied_index: the last entry that they have had.
+    :ivar version: that the group speaks there.
     :ivar owes_digest: that of the tables there is to be recorded.
     :ivar journal: its state and its end as the last :func:`perform` has left them, None
         where they have to be read.
@@ -216,6 +218,7 @@ class Writer:
 
     def __init__(self) -> None:
         self.applied_index = 0
+        self.version = versions.FIRST
         self.owes_digest = False
         self.left_index = 0
         self.journal: tuple[journal.State, tuple[int, int]] | None = None
@@ -396,7 +399,7 @@ def apply(
             writer.left_index = index
             break
         writer.applied_index = index
-        writer.owes_digest = digest.due(index, command)
+        writer.owes_digest = digest.due(index, command, writer.version)
         applied.append(Applied(index, entry.term, answer))
     return tuple(applied)
 
@@ -431,7 +434,7 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
     writer.applied_index = effects.applied_index = entry.index
     writer.entries_done += 1
     effects.answers.append(Applied(entry.index, entry.term, answer))
-    if digest.due(entry.index, command):
+    if digest.due(entry.index, command, writer.version):
         # Here, not at the end: what is compared is the state after this entry.
         tables.flush()
         recorded = digest.record(writer.cursor, tables, entry.index)
@@ -444,5 +447,5 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
             effects.flush = True  # It must not be done again.
         case Upgrade():
             schema.keep(writer.cursor)
-            effects.version = group.version(tables)
+            effects.version = writer.version = group.version(tables)
             effects.flush = True

@@ -1,11 +1,19 @@
 """What a reader has found stays in memory, unless it may be old by then."""
 
 import pytest
+from msgspec.json import encode
 from twisted.internet.defer import Deferred
 
-from cartnet.shop import tables
+from cartnet.limits import KEYS_PER_USER_MAX
+from cartnet.shop import tables, users
+from cartnet.shop.commands import AddToCart, RemoveFromCart, Stamped
+from cartnet.shop.machine import machine_for
+from cartnet.shop.state import Session
 from cartnet.shop.tables import NotInMemory
+from cartnet.storage.reading_ahead import newest_sessions, read_some
 from cartnet.storage.storage import Write
+from cartnet.storage.transaction import Writer
+from tests.shop import feeding
 from tests.storage.doubles import Contents, InlineDisk, entry, storage
 
 
@@ -52,3 +60,29 @@ def test_changed_and_forgotten_meanwhile(reading, monkeypatch):
     finish()
     with pytest.raises(NotInMemory):
         store.glance(total)
+
+
+def test_made_up_sessions_take_no_room(tmp_path):
+    store = storage(tmp_path / "s.db", InlineDisk(), machine_for("shard"))
+    store.open()
+    store.read_objects(lambda objects: objects.get(Session, "made up"))
+    with pytest.raises(NotInMemory):
+        store.glance(lambda objects: objects.get(Session, "made up"))
+    store.close()
+
+
+def test_read_ahead_in_small_steps():
+    """A user with many keys is a step's work alone; an add then needs no table."""
+    shard = feeding.shard()
+    sessions = [shard.log_in(name) for name in ("ada", "bob")]
+    for number in range(KEYS_PER_USER_MAX):
+        shard.do(RemoveFromCart(sessions[1], f"k{number}", "A"))
+    writer = Writer().begin(shard.replica.cursor)
+    users.advance(writer.tables, shard.time)
+    add = encode(Stamped(shard.time, AddToCart(sessions[0], "new", "A", 1)))
+    unread = newest_sessions(writer.cursor)
+
+    read_some(writer, unread)
+    assert unread == sessions[:1]
+    read_some(writer, unread)
+    assert writer.objects.attempt(shard.replica.machine.apply, 9_999, add).version == 1

@@ -24,6 +24,7 @@ from cartnet.storage.storage import Damaged, Fenced, Recovered, Storage, Write
 from cartnet.storage.transaction import Writer
 from tests.storage.doubles import (
     InlineDisk,
+    Till,
     entry,
     numbered,
     read_flushed,
@@ -289,6 +290,28 @@ class ApplyTests(StorageCase):
 
         rest = self.successResultOf(store.write(Write(commit_index=count)))
         self.assertEqual(len(rest.answers), 5)
+        self.ended(store)
+
+    def test_half_an_entry_is_never_written(self) -> None:
+        """An orderly stop after an entry that broke leaves the tables as they were."""
+        store, _ = self.opened()
+        self.successResultOf(store.write(Write(HardState(1), numbered(1, 2), 1)))
+        whole = Till.apply
+        self.patch(Till, "apply", lambda *arguments: whole(*arguments) and 1 / 0)
+        self.assertRaises(ZeroDivisionError, store.apply, numbered(2, 2))
+        self.ended(store)
+
+        store, _ = self.opened()
+        self.assertEqual(self.successResultOf(store.read(till)), (1, 1))
+        self.ended(store)
+
+    def test_digests_where_older_members_have_them(self) -> None:
+        """Else two that differ would wait in vain for this one's word."""
+        store, _ = self.opened()
+        written = self.successResultOf(
+            store.write(Write(None, numbered(1, 1024), 1024))
+        )
+        self.assertEqual([index for index, _ in written.digests], [1024])
         self.ended(store)
 
     def test_a_lower_commit_index_changes_nothing(self) -> None:

@@ -188,7 +188,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M111", "the tables of a recorded digest have one entry more than it says")
 def _(replace: Replace) -> None:
-    def due(index: int, command: bytes) -> bool:
+    def due(index: int, command: bytes, version: int) -> bool:
         return index % 8 == 1
 
     def take(self: Any) -> Any:
