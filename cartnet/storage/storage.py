@@ -228,7 +228,11 @@ class Storage:
         """
         if self._taking or self._ending:
             return ()
-        return apply(self._behind, entries, self._machine)
+        try:
+            return apply(self._behind, entries, self._machine)
+        except BaseException:
+            self._fence.close()  # The objects may have half of an entry.
+            raise
 
     @property
     def owes_digest(self) -> bool:
@@ -504,6 +508,7 @@ class Storage:
             self._unread = newest_sessions(cursor)
         state = journal.state(cursor)
         writer.applied_index = state.applied_index
+        writer.version = group.version(tables)
         starts = owner.count_start(cursor)
         meta = owner.read(cursor)
         base_index, base_term = journal.base(cursor)
@@ -529,10 +534,10 @@ class Storage:
             group_id=group.group_id(tables),
             starts=starts,
             lives=owner.lives(meta),
-            version=group.version(tables),
             rosters=rosters(cursor),
             epoch=owner.epoch(meta),
             mark=self._disk.marked(self._path),
+            version=writer.version,
         )
 
     def _open_reader(self, recovered: Recovered) -> Recovered:
