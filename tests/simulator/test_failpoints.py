@@ -52,6 +52,7 @@ class Tour(Run):
     def __init__(self, points: tuple[Failpoint, ...]) -> None:
         options = replace(
             draw(1),
+            changes=False,
             sizes={"lb": 3, "s1": 3, "it": 3},
             log_kept=5,
             users=4,
