@@ -13,7 +13,6 @@ from cartnet.admin.format import columns
 from cartnet.client.finding import Finding
 from cartnet.consensus.quorum import majority
 from cartnet.errors import Refused
-from cartnet.limits import STATUS_SECONDS_MAX
 from cartnet.replica.status import Status
 from cartnet.roles import group_clients
 from cartnet.storage import marks, owner
@@ -66,9 +65,7 @@ async def _leader(reactor: Any, configuration: Configuration, group: str) -> str
         await Finding(book, {group: client}, seams.clock).once()
         for name in book.everyone.group(group).names:
             try:
-                said = await client.call_member(
-                    name, "status", timeout=STATUS_SECONDS_MAX
-                )
+                said = await client.call_member(name, "status")
             except Refused:
                 continue
             status = msgspec.json.decode(said, type=Status)

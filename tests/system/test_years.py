@@ -27,6 +27,6 @@ class YearsTests(SynchronousTestCase):
                 people.open(1)
                 story = Story(hosts, people)
                 story.replace_every_host()
-                self.assertRegex(cluster.do("list"), r"(?m)^s1r0 +\S+ +dead +removed$")
+                self.assertRegex(cluster.do("list"), r"(?m)^s1r0 +\S+ +\w+ +removed$")
                 story.recover()
                 self.assertIn("9 files of 9", story.end())

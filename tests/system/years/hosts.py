@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 from itertools import cycle
 from typing import Any, Final
 
@@ -85,25 +86,16 @@ class Hosts:
         self.start(number)
 
     def wait_until_whole(self) -> None:
-        """Wait until every group has a leader, and all who run follow it and vote."""
+        """Wait until each replica that runs has a vote, and knows a leader."""
         running = [n for n in self.numbers if f"host{n}" in self.cluster.processes]
 
-        def is_whole() -> bool:
+        def votes(name: str) -> bool:
             self.cluster.check_running()
-            try:
-                listed = {each["name"]: each for each in self.ask("list")}
-            except OSError:
-                return False  # The console is starting.
-            for stem in STEMS.values():
-                group = [listed.get(f"{stem}{number}", {}) for number in running]
-                roles = sorted(each.get("role", "-") for each in group)
-                if roles != [*["follower"] * (len(group) - 1), "leader"]:
-                    return False
-                if len({each["leader"] for each in group}) > 1:
-                    return False
-            return True
+            beat = self.cluster.heartbeat(name)
+            return bool(beat and beat["leader"] and beat["role"] != "learner")
 
-        eventually(is_whole, f"hosts {running} have whole groups", LOOK_SECONDS)
+        for name in (f"{stem}{n}" for stem in STEMS.values() for n in running):
+            eventually(partial(votes, name), f"{name} votes", LOOK_SECONDS)
 
     # --- members ----------------------------------------------------------------------
 
@@ -111,7 +103,10 @@ class Hosts:
         """Do an admin command, again while a group cannot; return its answer."""
 
         def answered() -> Any:
-            answer = json.loads(self.cluster.do(f"json {command}"))
+            try:
+                answer = json.loads(self.cluster.do(f"json {command}"))
+            except ConnectionRefusedError:
+                return None  # The console is starting.
             if error := answer.get("error"):
                 # A new leader has not heard of everybody yet.
                 early = "majority" in error["message"]

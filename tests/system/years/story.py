@@ -8,6 +8,7 @@ from typing import Final
 
 from tests.system.clusters import running
 from tests.system.customers import Customer
+from tests.system.lines import Line
 from tests.system.shoppers import Crowd
 from tests.system.waiting import eventually
 from tests.system.years.hosts import GROUPS, STEMS, Hosts
@@ -156,7 +157,8 @@ class Story:
 
     def _wait_until_has(self, name: str, other: str) -> None:
         def applied(replica: str) -> int:
-            return int(self._hosts.ask(f"status {replica}")[0]["applied"])
+            with Line(self._cluster.addresses[replica]) as line:
+                return int(line.call("status")["applied"])
 
         index = applied(other)
         eventually(lambda: applied(name) >= index, f"{name} has what {other} had")

@@ -92,7 +92,11 @@ export class CommandMenu {
 
   #fill() {
     const replica = this.name && this.model.replica(this.name);
-    if (!replica) return;
+    if (!replica) {
+      // It was removed from its group.
+      if (this.element.matches(":popover-open")) this.element.hidePopover();
+      return;
+    }
     const word = stateLook(replica, this.model.isIsolated(replica.name))[2];
     setText(this.title, replica.name);
     setText(this.said, replica.state === "alive"

@@ -81,6 +81,7 @@ export class Question {
 
   #show() {
     const replica = this.model.replica(this.name);
+    if (!replica) this.dialog?.close();
     const group = replica && this.model.group(replica.group);
     if (!group || this.#busy) return;
     const will = effect(this.command, replica, group);
