@@ -534,10 +534,10 @@ class Storage:
             group_id=group.group_id(tables),
             starts=starts,
             lives=owner.lives(meta),
-            version=writer.version,
             rosters=rosters(cursor),
             epoch=owner.epoch(meta),
             mark=self._disk.marked(self._path),
+            version=writer.version,
         )
 
     def _open_reader(self, recovered: Recovered) -> Recovered:
