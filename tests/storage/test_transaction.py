@@ -295,7 +295,9 @@ class ApplyTests(StorageCase):
     def test_half_an_entry_is_never_written(self) -> None:
         """An orderly stop after an entry that broke leaves the tables as they were."""
         store, _ = self.opened()
-        self.successResultOf(store.write(Write(HardState(1), numbered(1, 2), 1)))
+        self.successResultOf(
+            store.write(Write(HardState(1), numbered(1, 2), 1, flush=True))
+        )
         whole = Till.apply
         self.patch(Till, "apply", lambda *arguments: whole(*arguments) and 1 / 0)
         self.assertRaises(ZeroDivisionError, store.apply, numbered(2, 2))
