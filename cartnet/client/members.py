@@ -259,7 +259,7 @@ class Members:
     # --- The search for a leader -------------------------------------------------
 
     def _round(self) -> None:
-        """Ask every member whether it leads; a hung one holds nobody up."""
+        """Ask every voter whether it leads; a hung one holds nobody up."""
         self._search = None
         waiting = self._for_leader or (self._for_any and self.link(True) is None)
         if not waiting or self._stopped:
@@ -269,6 +269,8 @@ class Members:
             self._round,
         )
         for link in list(self.links.values()):
+            if link.name in self._group.learners:
+                continue
             if not link.connected:
                 link.connect()
             elif link.probed_at is None:
