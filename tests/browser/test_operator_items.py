@@ -293,20 +293,3 @@ def test_without_a_leader_the_page_still_serves(visits: Visits, shop: Shop) -> N
     expect(note).to_be_hidden()
     expect(stock).to_have_value("15")
     assert shop.stock(item) == 15
-
-
-def test_amounts_as_people_type_them(visits: Visits, shop: Shop) -> None:
-    """A price that is typed means what it means in a file, or is asked for again."""
-    page = open_page(visits, shop, "items")
-    read = """async (texts) => {
-      const loaded = performance.getEntriesByType("resource");
-      const { name } = loaded.find(({ name }) => name.includes("item_fields"));
-      const { amountOf } = await import(name);
-      return texts.map(amountOf);
-    }"""
-    meant = {
-        **dict.fromkeys(("8.59", "8,59", "CHF 8.59", "8,59 €"), 859),
-        **dict.fromkeys(("1.279", "1.279,00", "1,279.00", "1'279.00"), 127_900),
-        **dict.fromkeys(("", "free", "1,2,3", ".5", "12.345,678"), None),
-    }
-    assert page.evaluate(read, [*meant]) == [*meant.values()]

@@ -12,11 +12,14 @@ let count = 0;
 export class TextField {
   /**
    * @param missing what to say where nothing is typed; without it that is right
+   * @param check text -> what else is wrong with it, if anything
    * @param properties of the input besides
    */
-  constructor(name, label, { hint = null, missing = null, lines = 1, value = "", ...properties } = {}) {
+  constructor(name, label, {
+    hint = null, missing = null, check = () => null, lines = 1, value = "", ...properties
+  } = {}) {
     const id = `ask-${name}-${(count += 1)}`;
-    Object.assign(this, { name, missing });
+    Object.assign(this, { name, missing, check });
     this.input = h(lines > 1 ? "textarea" : "input", {
       class: "input", id, name, autocomplete: "off", dir: "auto", rows: lines > 1 ? lines : null,
       "aria-describedby": `${id}-hint ${id}-error`, ...properties,
@@ -30,7 +33,7 @@ export class TextField {
   /** What is typed, undefined for nothing; null where that is wrong, which is said. */
   read() {
     const text = this.input.value.trim();
-    const wrong = !text && this.missing;
+    const wrong = this.check(text) || (!text && this.missing);
     setText(this.error, wrong || "");
     if (wrong) this.input.setAttribute("aria-invalid", "true");
     else this.input.removeAttribute("aria-invalid");

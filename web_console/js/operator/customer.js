@@ -5,6 +5,7 @@ import { fill, h } from "../lib/dom.js";
 import { money, plural } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { openDialog } from "../lib/dialog.js";
+import { emailOf } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
 import { copyButton } from "./copying.js";
 import { errorNotice } from "./error_notice.js";
@@ -87,7 +88,7 @@ export class Customer {
       })],
       confirm: "Save",
       send: ({ email: typed = "" }, { key }) => (
-        api("PATCH", "/account", { body: { user: this.user, email: typed }, key })),
+        api("PATCH", "/account", { body: { user: this.user, email: emailOf(typed) }, key })),
       done: () => this.#did("The address is changed."),
     });
   }

@@ -21,6 +21,8 @@ export function exportOrders(shop, show) {
   const [since, until] = ["From", "To"].map((label, index) => (
     new TextField(["since", "until"][index], label, {
       type: "date", value: today, max: today, missing: "Choose a day.",
+      check: (day) => dayProblem([since, until][index].input)
+        ?? (day && day < since.input.value ? "It is before the first day." : null),
     })));
   const presets = h("div", { class: "chips" }, Object.entries(days).map(([label, [from, to]]) => (
     h("button", {
@@ -44,6 +46,12 @@ export function exportOrders(shop, show) {
       `/orders.csv?${new URLSearchParams({ ...query, decimal, ...FILTERS[chosen][1] })}`),
     done: (name) => toast(`${name} is in your downloads.`),
   });
+}
+
+function dayProblem({ validity, value }) {
+  if (validity.badInput) return "There is no such day.";
+  // Browsers take 24 for the year 24.
+  return value.startsWith("0") ? "Write the year with four digits." : null;
 }
 
 /** How this browser's language writes numbers, and its spreadsheets' files. */

@@ -10,6 +10,7 @@ import { FILES, importFile, takeBrought } from "./import_file.js";
 import {
   columnsOf, itemsTable, leftOut, noticesOf, stockKept, troubles,
 } from "./import_report.js";
+import { ItemField } from "./item_fields.js";
 import { Once } from "./once.js";
 import { picture } from "./pictures.js";
 import { sentence } from "./quorum.js";
@@ -19,6 +20,7 @@ export class ImportPage {
   title = "Import items";
   #file = null;
   #options = {};
+  #stock = null; // The field for that of new items, where there is one.
   #turn = 0;
   #once = new Once();
 
@@ -128,19 +130,19 @@ export class ImportPage {
   /** Where the file names none for some new items. */
   #stockField({ notices }) {
     const unstocked = notices.find(({ options = {} }) => options.stock);
+    this.#stock = null;
     if (!unstocked && this.#options.stock === undefined) return null;
-    const stock = h("input", {
-      class: "input", id: "import-stock", inputmode: "numeric", autocomplete: "off",
-      value: this.#options.stock ?? "0", "aria-describedby": "import-stock-hint",
+    const field = new ItemField("stock", "Stock of new items", {
+      hint: unstocked ? sentence(unstocked.text) : "Where the file names none.",
       onchange: () => {
-        const text = stock.value.trim();
-        if (/^\d{1,9}$/.test(text)) this.#check({ stock: text });
-        else stock.setAttribute("aria-invalid", "true");
+        const stock = field.read();
+        if (stock !== null) this.#check({ stock });
       },
     });
-    return h("div", { class: "field" }, h("label", { for: stock.id }, "Stock of new items"), stock,
-      h("p", { class: "hint wrap-anywhere", id: "import-stock-hint" },
-        unstocked ? sentence(unstocked.text) : "Where the file names none."));
+    field.hint.classList.add("wrap-anywhere");
+    field.follow(this.#options.stock ?? 0);
+    this.#stock = field;
+    return field.element;
   }
 
   #replaceField(removed) {
@@ -155,6 +157,10 @@ export class ImportPage {
 
   async #import() {
     if (this.go.ariaBusy === "true") return;
+    if (this.#stock?.read() === null) {
+      this.#stock.input.focus();
+      return;
+    }
     this.go.ariaBusy = "true";
     this.problem.replaceChildren();
     try {

@@ -1,8 +1,8 @@
 // What would come of a catalogue's file, in words and tables.
 
 import { h } from "../lib/dom.js";
-import { integer, money, plural } from "../lib/format.js";
-import { amountOf } from "./item_fields.js";
+import { decimals, integer, money, plural } from "../lib/format.js";
+import { amountOf } from "../lib/typing.js";
 import { picture } from "./pictures.js";
 
 /** What a column can be. */
@@ -64,7 +64,7 @@ export function itemsTable({ items, added, changed }, known) {
       h("tbody", {}, items.map(({ id, name, price, stock, change }) => {
         const [word, tone] = CHANGES[change];
         return h("tr", {}, h("th", { scope: "row", class: "wrap-anywhere" }, h("bdi", {}, name),
-          h("div", { class: "item-id mono" }, id)), h("td", { class: "num" }, money(amountOf(price))),
+          h("div", { class: "item-id mono" }, id)), h("td", { class: "num" }, money(amountOf(price, decimals))),
         h("td", { class: "num" }, stockChange(known.get(id)?.stock, stock)), h("td", {}, h("span", { class: `badge ${tone}` }, word)));
       }))),
     more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more item")}`));

@@ -5,11 +5,12 @@ import { confirmDialog } from "../lib/dialog.js";
 import { KeyedList, fill, h, setText } from "../lib/dom.js";
 import { integer, money, plural } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
+import { searchFor } from "../lib/typing.js";
 import { downloadFile } from "./downloading.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
 import { FILES, bring } from "./import_file.js";
-import { inOrder, plain } from "./item_groups.js";
+import { inOrder } from "./item_groups.js";
 import { GroupRow, ItemRow, LOW_STOCK } from "./item_row.js";
 import { inDatabase } from "./model.js";
 import { picture } from "./pictures.js";
@@ -115,10 +116,10 @@ export class Inventory {
 
   #drawItems() {
     const { items, inventory } = this.model;
-    const text = plain(this.search.value.trim());
+    const text = this.search.value.trim();
+    const found = searchFor(text);
     const [, wanted] = FILTERS[this.#show];
-    const fits = inOrder([...items.values()].filter((item) => wanted(item) && (!text
-      || [item.name, item.id, item.category, item.group].some((each) => each && plain(each).includes(text)))));
+    const fits = inOrder([...items.values()].filter((item) => wanted(item) && found(item)));
     const shown = fits.slice(0, this.#shown);
     // What somebody still has to read an error of stays.
     const there = new Set(shown.map(({ id }) => id));

@@ -1,7 +1,8 @@
 // The fields of an item, and what may be in them.
 
 import { h, setText } from "../lib/dom.js";
-import { decimals, money, typed } from "../lib/format.js";
+import { decimals, integer, money, typed } from "../lib/format.js";
+import { amountOf, rateOf, wholeOf } from "../lib/typing.js";
 
 const PRICE_MAX = 90_000_000;
 const STOCK_MAX = 1_000_000_000;
@@ -20,41 +21,24 @@ const CHECKS = {
     ? [text.replace(/\r\n?/g, "\n").replace(/\t/g, " ")]
     : [null, `at most ${DESCRIPTION_MAX} characters`]),
   price: (text) => {
-    const amount = amountOf(text);
+    const amount = amountOf(text, decimals);
     return amount !== null && amount <= PRICE_MAX
       ? [amount] : [null, `an amount such as ${typed(1250)}, at most ${money(PRICE_MAX)}`];
   },
-  stock: (text) => (/^\d{1,10}$/.test(text) && Number(text) <= STOCK_MAX
-    ? [Number(text)] : [null, `a whole number from 0 to ${STOCK_MAX}`]),
-  tax: (text) => (/^(\d{1,2}([.,]\d{1,2})?)?$/.test(text)
-    ? [text.replace(",", ".")] : [null, "per cent, such as 8.1"]),
+  stock: (text) => {
+    const stock = wholeOf(text);
+    return stock !== null && stock <= STOCK_MAX
+      ? [stock] : [null, `a whole number from 0 to ${integer(STOCK_MAX)}`];
+  },
+  tax: (text) => [text && rateOf(text), "per cent, such as 8.1; below one with its sign: 0.5 %"],
 };
 
 function fits(text, most) {
   return [...text].length <= most && !/\p{Cc}/u.test(text);
 }
 
-/**
- * What somebody has typed as money, in the smallest unit; null where that is unclear. As in
- * files, three digits behind a lone sign are thousands: 1.279 and 1.279,00 are the same.
- */
-export function amountOf(text) {
-  const plain = text.replace(/[\s'’]/g, "").replace(/^([A-Z]{3}|\p{Sc})|([A-Z]{3}|\p{Sc})$/gu, "");
-  const parts = plain.split(/([.,])/);
-  const groups = parts.filter((_, index) => index % 2 === 0);
-  const signs = parts.filter((_, index) => index % 2 === 1);
-  const last = signs.pop();
-  const ends = last && !signs.includes(last) && (signs.length > 0 || groups.at(-1).length !== 3 || decimals === 3);
-  const rest = ends ? groups.pop() : "";
-  const [first, ...thousands] = groups;
-  const apart = thousands.length === 0 || (first.length <= 3 && new Set(signs).size <= 1);
-  const right = /^\d{1,10}$/.test(first) && apart && thousands.every((each) => /^\d{3}$/.test(each));
-  if (!right || !/^\d*$/.test(rest) || rest.length > decimals || (ends && rest === "")) return null;
-  return Number(groups.join("") + rest.padEnd(decimals, "0"));
-}
-
 /** How a field shows a value of an item. */
-const SHOWN = { price: typed, stock: String };
+const SHOWN = { price: typed, tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate) };
 
 /**
  * One labelled field. What nobody has touched follows the item.

@@ -6,8 +6,8 @@ export function itemAddress(id) {
   return `#items/${encodeURIComponent(id)}`;
 }
 
-/** A text without what people leave out when they search: "café" and "cafe" are one. */
-export function plain(text) {
+/** A text without accents and capitals. */
+function plain(text) {
   return text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
 }
 

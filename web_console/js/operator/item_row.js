@@ -5,6 +5,7 @@ import { announceError } from "../lib/announce.js";
 import { h, setAttribute, setText } from "../lib/dom.js";
 import { integer, money } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
+import { tidied, wholeOf } from "../lib/typing.js";
 import { pictureUrl } from "./item_calls.js";
 import { itemAddress } from "./item_groups.js";
 import { picture as icon } from "./pictures.js";
@@ -96,13 +97,14 @@ export class ItemRow {
 
   /** Change the stock by as much as what is typed is more than what was seen: it is sold. */
   #typed() {
-    const text = this.stock.value.replace(/[\s'’]/g, "").replace("−", "-");
-    if (!/^[+-]?\d{1,10}$/.test(text)) {
+    const [, sign, figure] = /^([-+−–]?)(.*)$/.exec(tidied(this.stock.value));
+    const count = wholeOf(figure);
+    if (count === null) {
       this.stock.setAttribute("aria-invalid", "true");
       this.#say("A whole number, or one such as +12 for what has come in.");
       return;
     }
-    const by = Number(text) - (/^\d/.test(text) ? this.#seen ?? this.item.stock : 0);
+    const by = sign === "" ? count - (this.#seen ?? this.item.stock) : sign === "+" ? count : -count;
     this.#say(null);
     if (by !== 0) this.#change(by);
     else this.#follow();

@@ -3,6 +3,7 @@
 import { ApiError, api, logIn } from "../lib/api.js";
 import { h, setText } from "../lib/dom.js";
 import { remember } from "../lib/storage.js";
+import { tidied } from "../lib/typing.js";
 import { picture } from "./pictures.js";
 import { OPERATOR } from "./who.js";
 
@@ -34,7 +35,7 @@ export function loginView(onlogin, ended = false) {
   const submit = async (event) => {
     event.preventDefault();
     if (busy) return;
-    const user = username.value.trim();
+    const user = tidied(username.value);
     const missing = !user ? username : !password.value ? password : null;
     setText(problem, missing ? `Type the ${missing === username ? "username" : "password"}.` : "");
     if (missing) {

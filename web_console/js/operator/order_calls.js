@@ -1,11 +1,23 @@
 // What is asked of the server about orders.
 
 import { ApiError, api } from "../lib/api.js";
+import { tidied, wholeOf } from "../lib/typing.js";
 import { newsOf } from "./order_words.js";
 
-/** A page of orders, newest first: `{ orders, next }`. */
-export function findOrders(wanted) {
-  return api("GET", `/orders/search?${new URLSearchParams(wanted)}`);
+const BEFORE_NUMBER = /^(order ?)?(n[or]\.?|№)? ?#?/i;
+
+/**
+ * A page of orders, newest first: `{ orders, next }`. A text is looked for as it is typed,
+ * since a reference may be anything; then as it may be meant: "Order # 1,024" as 1024.
+ */
+export async function findOrders(wanted) {
+  const find = (query) => api("GET", `/orders/search?${new URLSearchParams(query)}`);
+  const page = await find(wanted);
+  if (page.orders.length > 0 || !wanted.text) return page;
+  const plain = tidied(wanted.text);
+  const number = wholeOf(plain.replace(BEFORE_NUMBER, ""));
+  const text = number === null || /^\d+$/.test(plain) ? plain : `#${number}`;
+  return text && text !== wanted.text ? find({ ...wanted, text }) : page;
 }
 
 export function getOrder(id) {

@@ -4,6 +4,7 @@ import { ApiError, api } from "../lib/api.js";
 import { announce } from "../lib/announce.js";
 import { fill, h } from "../lib/dom.js";
 import { toast } from "../lib/toast.js";
+import { tidied } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
 import { errorNotice } from "./error_notice.js";
 import { findOrders } from "./order_calls.js";
@@ -52,7 +53,7 @@ export class People {
 
   /** Look up who is searched for; nobody: show who has ordered last. */
   async #find() {
-    const text = this.search.value.trim();
+    const text = tidied(this.search.value);
     if (!text && !this.person.may("orders")) return;
     this.problem.replaceChildren();
     this.find.setAttribute("aria-busy", "true");
@@ -155,7 +156,7 @@ export class People {
       send: ({ user: typed, ...ticked }, { key }) => {
         const rights = tickedRights(ticked);
         if (!rights.length) throw new ApiError("bad_request", "Tick at least one right.");
-        return api("PUT", `/staff/${encodeURIComponent(user ?? typed)}`, { body: { rights }, key });
+        return api("PUT", `/staff/${encodeURIComponent(user ?? tidied(typed))}`, { body: { rights }, key });
       },
       done: ({ staff }) => {
         toast("Saved. They have it when they open this page.");

@@ -5,6 +5,7 @@ import { openDialog } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
 import { integer } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
+import { wholeOf } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
 import { copyButton } from "./copying.js";
 import { errorNotice } from "./error_notice.js";
@@ -104,10 +105,10 @@ export class Programs {
       confirm: "Make the token",
       send: ({ name, days: text, ...ticked }, { key }) => {
         const rights = tickedRights(ticked);
-        const count = Number(text);
+        const count = wholeOf(text);
         if (!rights.length) throw new ApiError("bad_request", "Tick at least one right.");
-        if (!Number.isInteger(count) || count < 1 || count > DAYS_MAX) {
-          throw new ApiError("bad_request", `It lasts from 1 to ${integer(DAYS_MAX)} days.`);
+        if (count === null || count < 1 || count > DAYS_MAX) {
+          throw new ApiError("bad_request", `It lasts a whole number of days, from 1 to ${integer(DAYS_MAX)}.`);
         }
         return api("POST", "/tokens", { body: { name, rights, days: count }, key });
       },

@@ -68,12 +68,15 @@ export function adding(shop, id, thing, quantity = null) {
   const add = h("button", { type: "submit", class: `button ${quantity ? "primary large" : ""}` }, quantity ? "Add to the cart" : "Add");
   const error = h("div", { class: "item-error" });
   let failed = null;
-  const form = h("form", { class: "item-buy", novalidate: true, onsubmit: buy }, quantity?.element, add, error);
+  const form = h("form", { class: "item-buy", novalidate: true, onsubmit: buy }, quantity?.element, add, quantity?.error, error);
 
   async function buy(event) {
     event.preventDefault();
-    const count = quantity?.value ?? 1;
-    quantity?.update(count);
+    const count = quantity ? quantity.read() : 1;
+    if (count === null) {
+      quantity.input.focus();
+      return;
+    }
     const { name, stock } = thing();
     if (shop.session.operates) announceError("No cart for the operator. To buy, log in as a shopper.");
     else if (stock === 0) announceError(`${name} is sold out.`);

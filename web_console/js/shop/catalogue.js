@@ -1,5 +1,5 @@
 // What there is to buy, as people look for it: sizes and colours of one thing together,
-// in categories, and found however it is spelt.
+// and in categories.
 
 const byName = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
 
@@ -102,25 +102,4 @@ export function categoriesOf(items) {
   const names = new Set();
   for (const { category } of items) if (category) names.add(category);
   return [...names].sort(byName.compare);
-}
-
-// Letters that are no other one with a mark, though people type them as if they were.
-const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i" };
-const MARKS = /[\u0300-\u036f\u0591-\u05c7\u064b-\u065f]/g;
-
-/** A text without what people leave out when they search: "Café" as "cafe". */
-export function folded(text) {
-  return text.normalize("NFKD").replace(MARKS, "").toLowerCase().replace(/[ßæœøłđðþı]/g, (letter) => LETTERS[letter]);
-}
-
-const texts = new WeakMap(); // What is searched, by item: that of thousands is made once.
-
-function textOf(item) {
-  if (!texts.has(item)) texts.set(item, folded([item.name, item.id, item.group, item.option, item.category].filter(Boolean).join(" ")));
-  return texts.get(item);
-}
-
-/** Whether one of a thing's items has all words of a search, which are `folded`. */
-export function matches(thing, words) {
-  return thing.items.some((item) => words.every((word) => textOf(item).includes(word)));
 }

@@ -2,6 +2,7 @@
 
 import { fill, h } from "../lib/dom.js";
 import { recall, remember } from "../lib/storage.js";
+import { emailOf } from "../lib/typing.js";
 import { emailProblem } from "./credentials.js";
 import { field } from "./field.js";
 
@@ -106,7 +107,7 @@ export function contactForm({ session, terms }) {
     for (const [name, { input }] of fields) {
       // Of control characters, the shop takes line ends alone.
       const text = input.value.replace(/\r\n?/g, "\n").replace(/[\0-\t\v-\x1f\x7f-\x9f]/g, " ").trim();
-      if (text !== "") found[name] = text;
+      if (text !== "") found[name] = name === "email" ? emailOf(text) : text;
     }
     return found;
   }

@@ -1,6 +1,7 @@
 // Who somebody is, and the secret that proves it: the fields of all forms about accounts.
 
 import { h, icon } from "../lib/dom.js";
+import { emailOf, tidied } from "../lib/typing.js";
 import { field } from "./field.js";
 
 const USERNAME_MAX = 64;
@@ -8,11 +9,17 @@ const PASSWORD_MIN = 8;
 const PASSWORD_MAX = 128;
 // Stricter than the shop, which also takes names of a network of its own: of a guest it may
 // have nothing else.
-const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=.*[^.]\.[^.]+$)[^\s@<>,;:"()[\]\\]{1,189}$/;
+const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s@<>,;:"()[\]\\]{1,189}$/;
 
 /** What is wrong with an e-mail address, or "". */
 export function emailProblem(text) {
   return EMAIL.test(text) ? "" : "An e-mail address looks like ann@example.org.";
+}
+
+/** For formOf: the problems where the shop takes what is in the field for no username. */
+export function usernameProblems(username, { code, message }) {
+  if (code !== "bad_request" || !message.startsWith("username")) return undefined;
+  return [[username, "A username has letters and digits, and no other signs than . _ - + @"]];
 }
 
 /** A username; `hint` says what a new one may be. */
@@ -22,9 +29,9 @@ export function usernameField(id, hint = null) {
   return {
     ...made,
     get value() {
-      return made.input.value.trim();
+      return tidied(made.input.value);
     },
-    check: () => (made.input.value.trim() === "" ? "Enter a username." : ""),
+    check: () => (tidied(made.input.value) === "" ? "Enter a username." : ""),
   };
 }
 
@@ -70,10 +77,10 @@ export function emailField(id, hint) {
   return {
     ...made,
     get value() {
-      return made.input.value.trim();
+      return emailOf(made.input.value);
     },
     check() {
-      const text = made.input.value.trim();
+      const text = emailOf(made.input.value);
       return text === "" ? "" : emailProblem(text);
     },
   };

@@ -1,7 +1,9 @@
 // Pieces that several views show.
 
+import { announceError } from "../lib/announce.js";
 import { h, icon, setAttribute, setText, svg } from "../lib/dom.js";
 import { clock, integer, money } from "../lib/format.js";
+import { wholeOf } from "../lib/typing.js";
 
 const LOW_STOCK_MAX = 5;
 const QUANTITY_MAX = 1_000_000;
@@ -44,8 +46,11 @@ export function flash(element) {
   element.classList.add("changed");
 }
 
+let steppers = 0;
+
 /**
- * A number between two buttons.
+ * A number between two buttons. Its `error` says where what is typed is none, and needs a
+ * place of its own.
  *
  * @param label what is counted, for screen readers
  * @param min the smallest value
@@ -54,21 +59,31 @@ export function flash(element) {
 export function stepper({ label, min = 1, value = min, onset = () => {} }) {
   let typing = false;
   let shown = value;
+  const error = h("p", { class: "field-error", id: `quantity-${(steppers += 1)}-error`, hidden: true });
+  // Not of the type "number", in which browsers make 15 of 1,5 and 1 of 1.000.
   const input = h("input", {
-    type: "number",
+    role: "spinbutton",
     inputmode: "numeric",
-    min,
-    max: QUANTITY_MAX,
-    step: 1,
+    "aria-valuemin": min,
+    "aria-valuemax": QUANTITY_MAX,
+    "aria-describedby": error.id,
     value,
     "aria-label": `Quantity of ${label}`,
     autocomplete: "off",
     oninput: () => {
       typing = true;
     },
-    onchange: () => settle(current()),
+    onchange: read,
     onblur: () => {
-      if (typing) settle(current());
+      if (typing && error.hidden) read();
+    },
+    onkeydown: (event) => {
+      if (event.isComposing) return;
+      if (event.key === "Escape") settle(shown);
+      const by = { ArrowUp: 1, ArrowDown: -1 }[event.key];
+      if (by === undefined) return;
+      event.preventDefault();
+      step(by);
     },
   });
   const button = (picture, words, by) =>
@@ -77,7 +92,7 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
       {
         type: "button",
         "aria-label": `${words} quantity of ${label}`,
-        onclick: () => settle(current() + by),
+        onclick: () => step(by),
       },
       icon(picture),
     );
@@ -85,14 +100,31 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
   const more = button("plus", "Increase", 1);
   const element = h("div", { class: "stepper" }, less, input, more);
 
-  function current() {
-    const typed = Math.round(Number(input.value));
-    return input.value === "" || !Number.isFinite(typed) ? shown : typed;
+  function step(by) {
+    settle(Math.min(QUANTITY_MAX, Math.max(min, (wholeOf(input.value) ?? shown) + by)));
   }
 
-  function settle(wanted) {
+  /** Settle on what is typed; null where that is no quantity, which is said. */
+  function read() {
+    const typed = input.value.trim() === "" ? shown : wholeOf(input.value);
+    if (typed !== null && typed >= min && typed <= QUANTITY_MAX) {
+      settle(typed);
+      return typed;
+    }
+    say(`Enter a whole number from ${min} to ${integer(QUANTITY_MAX)}.`);
+    announceError(error.textContent);
+    return null;
+  }
+
+  function say(text) {
+    setText(error, text);
+    error.hidden = text === "";
+    setAttribute(input, "aria-invalid", text === "" ? null : "true");
+  }
+
+  function settle(next) {
     typing = false;
-    const next = Math.min(QUANTITY_MAX, Math.max(min, wanted));
+    say("");
     const changed = next !== shown;
     show(next);
     if (changed) onset(next);
@@ -101,6 +133,7 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
   function show(next) {
     shown = next;
     if (input.value !== String(next)) input.value = String(next);
+    setAttribute(input, "aria-valuenow", next);
     // Not `disabled`, which would drop the focus.
     setAttribute(less, "aria-disabled", next <= min ? "true" : null);
   }
@@ -109,9 +142,8 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
   return {
     element,
     input,
-    get value() {
-      return Math.min(QUANTITY_MAX, Math.max(min, current()));
-    },
+    error,
+    read,
     /** Show another value, unless somebody is just typing one. */
     update(next) {
       if (!typing && next !== shown) show(next);

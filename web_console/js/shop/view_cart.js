@@ -81,6 +81,7 @@ export function cartPanel(shop, section) {
         h("div", { class: "line-words" }, h("h3", { class: "wrap-anywhere" }, name), each),
         h("div", { class: "line-sum-cell row-s" }, busy, sum),
         h("div", { class: "line-buy row-s" }, quantity.element, remove),
+        quantity.error,
         notes,
         error,
       ),

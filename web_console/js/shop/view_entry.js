@@ -2,7 +2,7 @@
 
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { emailField, passwordField, usernameField } from "./credentials.js";
+import { emailField, passwordField, usernameField, usernameProblems } from "./credentials.js";
 import { formOf } from "./form.js";
 import { heading } from "./parts.js";
 import { go, route } from "./router.js";
@@ -20,7 +20,7 @@ function loginForm({ merging, session }, id, label) {
       await merging.during(() => session.logIn(username.value, password.value));
       password.clear();
     },
-    problems: ({ code }) => (code === "unauthenticated" ? [[null, WRONG]] : undefined),
+    problems: (error) => (error.code === "unauthenticated" ? [[null, WRONG]] : usernameProblems(username, error)),
   });
   return { element, username: username.input, password: password.input };
 }
@@ -43,10 +43,9 @@ function registerForm({ merging, session, terms }) {
       await merging.during(() => session.register(account, key));
       password.clear();
     },
-    problems({ code, message }) {
-      if (code === "username_taken") return [[username, "That username is taken. Choose another one."]];
-      if (code === "bad_request" && message.startsWith("username")) return [[username, "A username has letters and digits, and no other signs than . _ - + @"]];
-      return undefined;
+    problems(error) {
+      if (error.code === "username_taken") return [[username, "That username is taken. Choose another one."]];
+      return usernameProblems(username, error);
     },
   });
   return { element, username: username.input };

@@ -2,8 +2,9 @@
 
 import { fill, h, icon, KeyedList, oncePerFrame, setAttribute, setText } from "../lib/dom.js";
 import { integer, plural } from "../lib/format.js";
+import { searchFor } from "../lib/typing.js";
 import { card } from "./card.js";
-import { categoriesOf, folded, matches, renewed, SORTS, things } from "./catalogue.js";
+import { categoriesOf, renewed, SORTS, things } from "./catalogue.js";
 import { bones, empty, heading, problem } from "./parts.js";
 import { addressOf, rewrite, route } from "./router.js";
 
@@ -97,11 +98,11 @@ export function itemsView(shop) {
   }
 
   function found(byStock) {
-    const words = folded(search.value).split(/\s+/).filter(Boolean);
+    const sought = searchFor(search.value);
     const known = byStock ? everything.things.map((thing) => renewed(thing, inventory.items)) : everything.things;
     return known
       .filter((thing) => category === "" || thing.items.some((item) => item.category === category))
-      .filter((thing) => (!inStock.checked || thing.stock > 0) && matches(thing, words))
+      .filter((thing) => (!inStock.checked || thing.stock > 0) && thing.items.some(sought))
       .sort(SORTS[sort.value][1]);
   }
 

@@ -3,7 +3,7 @@
 import { api } from "../lib/api.js";
 import { fill, h, setText } from "../lib/dom.js";
 import { toast } from "../lib/toast.js";
-import { passwordField, usernameField } from "./credentials.js";
+import { passwordField, usernameField, usernameProblems } from "./credentials.js";
 import { formOf } from "./form.js";
 import { heading } from "./parts.js";
 import { go, route } from "./router.js";
@@ -17,6 +17,7 @@ export function forgotView({ terms }) {
     fields: [username],
     label: "Send the link",
     failure: "No link was sent",
+    problems: (error) => usernameProblems(username, error),
     submit: async (key) => {
       await insisting(() => api("POST", "/password-reset", { body: { username: username.value }, key }));
       const title = heading("Look into your mail");
