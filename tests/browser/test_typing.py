@@ -127,7 +127,7 @@ def test_days_of_a_token(visits: Visits, shop: Shop) -> None:
 
 def test_days_of_a_download(visits: Visits, shop: Shop) -> None:
     """Days that cannot be meant give a reason, not a file without orders."""
-    page = open_page(visits, shop, "orders")
+    page = open_page(visits, shop, "orders", width=320)
     page.get_by_role("button", name="Download").click()
     asked = dialog(page, "Download orders")
     asked.get_by_label("From").fill("2024-03-01")
@@ -141,6 +141,7 @@ def test_days_of_a_download(visits: Visits, shop: Shop) -> None:
         until.press_sequentially(keys)
         asked.get_by_role("button", name="Download").click()
         expect(until).to_have_accessible_description(re.compile(why))
+    assert asked.evaluate("each => each.scrollWidth <= each.clientWidth"), "it fits"
 
 
 def test_items_are_found(visits: Visits, shop: Shop) -> None:
