@@ -7,6 +7,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
+from tests.browser.keyboard import obstacles
 from tests.browser.test_shop import item, line, quantity
 from tests.browser.visits import PASSWORD, Shop, Visits, log_in, violations
 
@@ -27,6 +28,9 @@ def test_a_guest_buys(visits: Visits, shop: Shop) -> None:
     order again after a reload, and is offered an account."""
     lamp = shop.put(shop.fresh("LAMP"), "Desk lamp", price=1250, stock=9)
     page = visits.page(width=360)
+    terms = page.request.get("/api/v1/shop").json()
+    terms |= {"pages": [{"name": "Terms", "url": "/terms"}], "accept": "Terms"}
+    page.route("**/api/v1/shop", lambda route: route.fulfill(json=terms))
     page.goto("/")
     item(page, lamp).get_by_role("button", name="Add").click()
     expect(item(page, lamp)).to_contain_text("1 in cart")
@@ -45,6 +49,10 @@ def test_a_guest_buys(visits: Visits, shop: Shop) -> None:
     expect(page.locator("#contact .field-error")).to_contain_text("looks like")
     expect(page.get_by_text("You are charged")).to_have_count(0)
     page.keyboard.type(".org")
+    confirm.click()
+    expect(page.get_by_label("I accept: Terms")).to_be_focused()
+    page.keyboard.press("Space")
+    assert obstacles(page) == []
     confirm.click()
     thanks = page.locator("#thanks")
     expect(thanks).to_contain_text("Thank you, the order is placed")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.keyboard import obstacles
 from tests.browser.scenes import ITEM, MAIN, STATES
 from tests.browser.visits import Shop, Theme, Visits, violations
 
@@ -12,8 +13,9 @@ LOOKS: tuple[tuple[Theme, int], ...] = (("light", 320), ("dark", 1280))
 
 
 @pytest.mark.parametrize("name", [*MAIN, *STATES])
-def test_axe_finds_nothing(visits: Visits, furnished: Shop, name: str) -> None:
-    """No view keeps anybody out, and all fit the narrowest screen. The main ones are
+def test_for_everybody(visits: Visits, furnished: Shop, name: str) -> None:
+    """No view has a finding of axe, all fit the narrowest screen, and the keyboard
+    comes to each control, where its focus can be seen. The main views are
     tried in both looks, of all others each second one in either."""
     visits.tolerate("status of [45]")
     visits.tolerate("WebSocket connection to")
@@ -27,6 +29,7 @@ def test_axe_finds_nothing(visits: Visits, furnished: Shop, name: str) -> None:
         assert page.evaluate(fits), f"{name} does not fit {width}"
         if name in MAIN or list(STATES).index(name) % len(LOOKS) == n:
             assert violations(page) == [], (name, theme, width)
+            assert obstacles(page) == [], (name, width)
 
 
 def test_the_theme_that_is_chosen_stays(visits: Visits) -> None:
