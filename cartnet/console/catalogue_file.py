@@ -29,7 +29,9 @@ from cartnet.wire.shown import shown
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.console.channel import HttpRequest
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.web.server import Request as HttpRequest
+
     from cartnet.console.requests import Calls
     from cartnet.seams import Seams
     from cartnet.sheets.planning import Plan
@@ -38,6 +40,9 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 PARAMETERS: Final = ("name", "check", "columns", "stock", "prices", "replace")
+
+_LAST: Final = "\U0010ffff"
+"""No article number comes behind it."""
 
 _PASSING: Final = ("unavailable", "overloaded", "timeout")
 """What is refused for a moment: all that is asked for here may be repeated."""
@@ -122,24 +127,42 @@ class CatalogueFile:
     async def _ask(
         self, request: HttpRequest, call: str, args: Mapping[str, Any], form: type[T]
     ) -> T:
-        """Ask, and ask again where that takes an election or two."""
-        asked = Request(
-            id=0,
-            call=call,
-            args=msgspec.Raw(msgspec.json.encode(args)),
-            session=session_of(request),
-        )
-        clock = self._seams.clock
-        deadline = clock.seconds() + SHEET_PATIENCE_SECONDS
-        while True:
-            try:
-                answer = await self._calls.call(asked, Visitor(request))
-            except Refused as refused:
-                if refused.code not in _PASSING or clock.seconds() > deadline:
-                    raise
-            else:
-                return msgspec.json.decode(msgspec.json.encode(answer), type=form)
-            await pause(clock, SHEET_RETRY_SECONDS)
+        answer = await _insist(self._calls, self._seams.clock, request, call, args)
+        return msgspec.json.decode(msgspec.json.encode(answer), type=form)
+
+
+async def confirm_staff(
+    calls: Calls, clock: IReactorTime, request: HttpRequest
+) -> None:
+    """Make sure that who asks may change the catalogue, as all may who can list it.
+
+    :raises Refused: ``unauthenticated``, ``forbidden``; or nobody can tell.
+    """
+    await _insist(calls, clock, request, "list_items", {"after": _LAST})
+
+
+async def _insist(
+    calls: Calls,
+    clock: IReactorTime,
+    request: HttpRequest,
+    call: str,
+    args: Mapping[str, Any],
+) -> object:
+    """Ask, and ask again where that takes an election or two."""
+    asked = Request(
+        id=0,
+        call=call,
+        args=msgspec.Raw(msgspec.json.encode(args)),
+        session=session_of(request),
+    )
+    deadline = clock.seconds() + SHEET_PATIENCE_SECONDS
+    while True:
+        try:
+            return await calls.call(asked, Visitor(request))
+        except Refused as refused:
+            if refused.code not in _PASSING or clock.seconds() > deadline:
+                raise
+        await pause(clock, SHEET_RETRY_SECONDS)
 
 
 def _wishes(query: Mapping[str, str]) -> Wishes:

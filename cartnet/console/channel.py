@@ -7,7 +7,9 @@ from http import HTTPStatus
 from io import BytesIO
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
+from twisted.internet.defer import Deferred
 from twisted.internet.protocol import connectionDone
+from twisted.python.failure import Failure
 from twisted.web import http, server
 from typing_extensions import override
 
@@ -29,7 +31,6 @@ from cartnet.wire.shown import shown
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IAddress, IDelayedCall
-    from twisted.python.failure import Failure
     from twisted.web.resource import IResource
 
     from cartnet.console.proxies import Proxies
@@ -48,6 +49,9 @@ class Requests(Protocol):
 
     def admit(self, request: HttpRequest, method: bytes, path: bytes) -> int:
         """How many bytes a request may bring; raises Refused where it may not."""
+
+    async def seat(self, request: HttpRequest) -> None:
+        """Wait until its file may be read; raises Refused where it may not."""
 
     def new_id(self) -> str:
         """An id for a request."""
@@ -107,10 +111,31 @@ class HttpRequest(server.Request):
         except Refused as refused:
             self.channel.refuse(refused)
             return
-        if self._body_bytes_max > HTTP_BODY_BYTES_MAX:
-            self.channel.give_time()
         if length is not None and length > self._body_bytes_max:
             self._refuse_body()
+        elif length != 0 and self._body_bytes_max > HTTP_BODY_BYTES_MAX:
+            Deferred.fromCoroutine(self._wait_for_seat())
+
+    async def _wait_for_seat(self) -> None:
+        channel, refusal = self.channel, None
+        channel.give_time()
+        channel.hold()
+        try:
+            await self._requests.seat(self)
+        except Refused as refused:
+            refusal = refused
+        except Exception:
+            refusal = self._broke(Failure())
+        if not self._disconnected:
+            if refusal is not None:
+                channel.refuse(refusal)
+            channel.read_on()
+
+    def _broke(self, reason: Failure) -> Refused:
+        self._requests.log_failure(self.id, reason)
+        return Refused(
+            "internal", "something broke; the log has it by the request's id"
+        )
 
     @override
     def handleContentChunk(self, data: bytes) -> None:
@@ -166,10 +191,7 @@ class HttpRequest(server.Request):
 
     @override
     def processingFailed(self, reason: Failure) -> Failure:
-        self._requests.log_failure(self.id, reason)
-        refused = Refused(
-            "internal", "something broke; the log has it by the request's id"
-        )
+        refused = self._broke(reason)
         body = body_of(refused, self.id)
         self.setResponseCode(status_of(refused))
         self.setHeader("Content-Type", "application/json")
@@ -191,6 +213,7 @@ class Channel(http.HTTPChannel):
     def __init__(self) -> None:
         super().__init__()
         self._refused = False
+        self._held = False
         self._line = b""
         self._timer: IDelayedCall | None = None
 
@@ -204,6 +227,17 @@ class Channel(http.HTTPChannel):
     def give_time(self) -> None:
         """Let a file arrive, by a slow line, too."""
         self._set_timer(HTTP_UPLOAD_SECONDS_MAX)
+
+    def hold(self) -> None:
+        """Leave a request's body unread until :meth:`read_on`."""
+        self._held = self.paused = True
+        self._networkProducer.pauseProducing()
+
+    def read_on(self) -> None:
+        """Take the body that was held back."""
+        self._held = False
+        if not self._waitingForTransport:
+            self.resumeProducing()
 
     @override
     def dataReceived(self, data: bytes) -> None:
@@ -311,6 +345,9 @@ class Channel(http.HTTPChannel):
 
     @override
     def resumeProducing(self) -> None:
+        if self._held:
+            self._waitingForTransport = False
+            return
         self.paused = False
         super().resumeProducing()
         if self._buffer and not self._handlingRequest:

@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.console.answers import respond
+from cartnet.console.catalogue_file import confirm_staff
 from cartnet.console.errors import Unfit
-from cartnet.console.requests import Visitor, refuse_foreign, session_of
+from cartnet.console.requests import refuse_foreign
 from cartnet.errors import Refused
-from cartnet.wire.requests import Request
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -41,8 +41,6 @@ _BEGINNINGS: Final = {
 """By which a file is told, whatever it is called."""
 
 NAME: Final = re.compile(rf"[0-9a-f]{{32}}\.({'|'.join(TYPES)})")
-_LAST: Final = "\U0010ffff"
-"""No article number comes behind it."""
 
 
 def stem_of(data: bytes) -> str:
@@ -70,11 +68,7 @@ class Pictures:
     async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Keep a picture, and answer what it is called."""
         refuse_foreign(request)
-        # Whoever may read that may change the catalogue.
-        args = msgspec.Raw(msgspec.json.encode({"after": _LAST}))
-        session = session_of(request)
-        asked = Request(id=0, call="list_items", args=args, session=session)
-        await self._calls.call(asked, Visitor(request))
+        await confirm_staff(self._calls, self._seams.clock, request)
         assert request.content is not None, "it has arrived"
         data = request.content.read()
         kind = next(

@@ -60,6 +60,7 @@ class _Site(server.Site):
         meters: Meters,
         logger: Logger,
         proxies: Proxies,
+        uploads: Uploads,
     ) -> None:
         super().__init__(
             resource,
@@ -73,7 +74,8 @@ class _Site(server.Site):
         self.seconds = seams.clock.seconds
         self._token_bytes = seams.token_bytes
         self._logger = logger
-        self.admit = Uploads().admit
+        self.admit = uploads.admit
+        self.seat = uploads.seat
 
     def new_id(self) -> str:
         return new_request_id(self._token_bytes)
@@ -187,7 +189,8 @@ class Site(WrappingFactory):
         self._by_address: Counter[str] = Counter()
         self._all_gone: Deferred[None] | None = None
         root = _Root(sockets, self._api.resource)
-        super().__init__(_Site(root, seams, meters, logger, proxies))
+        uploads = Uploads(calls, seams.clock)
+        super().__init__(_Site(root, seams, meters, logger, proxies, uploads))
 
     @override
     def buildProtocol(self, addr: IAddress | None) -> Any:

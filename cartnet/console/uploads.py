@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from cartnet.console.requests import Visitor, session_of
+from cartnet.console.catalogue_file import confirm_staff
+from cartnet.console.requests import Visitor, refuse_foreign, session_of
 from cartnet.errors import Refused
 from cartnet.limits import (
     HTTP_BODY_BYTES_MAX,
@@ -17,7 +18,10 @@ from cartnet.limits import (
 from cartnet.topology.address import is_loopback
 
 if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
     from twisted.web.server import Request
+
+    from cartnet.console.requests import Calls
 
 CATALOGUE: Final = "/api/v1/catalogue"
 PICTURES: Final = "/api/v1/pictures"
@@ -31,20 +35,34 @@ _BYTES_MAX: Final = {
 class Uploads:
     """Counts the files that are in memory."""
 
-    def __init__(self) -> None:
+    def __init__(self, calls: Calls, clock: IReactorTime) -> None:
+        self._calls = calls
+        self._clock = clock
         self._bringing: Counter[str] = Counter()
 
     def admit(self, request: Request, method: bytes, path: bytes) -> int:
         """Return how many bytes a request may bring, whose head alone is here.
 
         :raises Refused: ``unauthenticated`` for whoever does not even claim to be of
-            the staff; ``overloaded``: so many others bring files.
+            the staff.
         """
         allowed = _BYTES_MAX.get((method, path))
         if allowed is None:
             return HTTP_BODY_BYTES_MAX
         if session_of(request) is None:
             raise Refused("unauthenticated", "log in first: files are for the staff")
+        return allowed
+
+    async def seat(self, request: Request) -> None:
+        """Give a file one of the places until its answer, once it is the staff's.
+
+        :raises Refused: as :func:`confirm_staff`; ``overloaded``: so many others bring
+            files.
+        """
+        # Asked for first: the connection may end while the session is looked up.
+        ended = request.notifyFinish().addErrback(lambda _: None)
+        refuse_foreign(request)
+        await confirm_staff(self._calls, self._clock, request)
         address = Visitor(request).address
         crowded = self._bringing[address] >= HTTP_UPLOADS_PER_ADDRESS_MAX
         if self._bringing.total() >= HTTP_UPLOADS_MAX or (
@@ -54,8 +72,7 @@ class Uploads:
                 "overloaded", f"{HTTP_UPLOADS_MAX} files are being read here already"
             )
         self._bringing[address] += 1
-        request.notifyFinish().addBoth(lambda _: self._release(address))
-        return allowed
+        ended.addCallback(lambda _: self._release(address))
 
     def _release(self, address: str) -> None:
         self._bringing[address] -= 1

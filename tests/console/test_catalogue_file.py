@@ -9,7 +9,11 @@ from unittest.mock import patch
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.console import uploads
-from cartnet.limits import HTTP_BODY_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
+from cartnet.limits import (
+    HTTP_BODY_BYTES_MAX,
+    HTTP_UPLOADS_MAX,
+    UPLOADED_PICTURE_BYTES_MAX,
+)
 from tests.console.shopping import Answer, Shopping, asset_folder
 from tests.sheets.files import excel
 
@@ -130,6 +134,33 @@ class CatalogueFileTests(SynchronousTestCase):
             slow.transport.loseConnection()
             self.assertEqual(self.send(PRICES + rows).json["added"], 902)
         self.assertEqual(crowded.refusal, (503, "overloaded"))
+
+    def test_places_are_for_staff(self) -> None:
+        """Neither an invented session nor a shopper's keeps the staff's file out."""
+        invented = self.bearer[:-8] + "A" * 8
+        for bearer in (invented, f"Bearer {self.shopping.token()}"):
+            for _ in range(HTTP_UPLOADS_MAX):
+                slow = self.shopping.connect()
+                slow.send("POST", PATH, b"", Content_Length="99", Authorization=bearer)
+            self.assertEqual(self.send(PRICES).status, 200)
+            self.assertRegex(slow.transport.value(), rb"^HTTP/1.1 40[13]")
+
+    def test_nothing_is_read_of_who_is_not_known_yet(self) -> None:
+        """They have no place meanwhile, and get none if they have left by then."""
+        self.shopping.calls.holds = "list_items"
+        *gone, last = [self.shopping.connect() for _ in range(HTTP_UPLOADS_MAX + 1)]
+        for each in (*gone, last):
+            each.send("POST", PATH, PRICES.encode(), Authorization=self.bearer)
+            self.assertEqual(each.transport.producerState, "paused")
+        self.shopping.calls.holds = None
+        self.assertEqual(self.send(PRICES).status, 200)
+        for each in gone:
+            each.transport.loseConnection()
+
+        self.shopping.calls.release()
+
+        self.assertRegex(last.transport.value(), rb"^HTTP/1.1 200")
+        self.assertEqual(last.transport.producerState, "producing")
 
 
 class PictureTests(SynchronousTestCase):
