@@ -138,8 +138,9 @@ def _conditions(wanted: Wanted) -> tuple[list[str], list[Any]]:
         part = "%" + "".join(f"~{c}" if c in "~%_" else c for c in text) + "%"
         conditions.append(
             "(number = ? OR order_id = ? OR username LIKE ? ESCAPE '~'"
-            " OR found_by LIKE ? ESCAPE '~' OR tracking = ?"
-            " OR log_index IN (SELECT log_index FROM payments WHERE reference = ?))"
+            " OR found_by LIKE ? ESCAPE '~' OR LOWER(tracking) = LOWER(?)"
+            " OR log_index IN (SELECT log_index FROM payments"
+            " WHERE LOWER(reference) = LOWER(?)))"
         )
         known = number.isascii() and number.isdecimal() and len(number) < 18
         values += [int(number) if known else None, text, part, part]

@@ -51,6 +51,13 @@ class FindingTests(OrderCase):
         self.assertEqual(self.find_all(limit=4), ids[::-1])
         self.assertEqual(self.find_all(limit=25), ids[::-1])
 
+    def test_tracking_in_any_case(self) -> None:
+        """Nobody types a parcel's number in capitals."""
+        order = self.order().order
+        self.group.do(MarkOrder(None, None, order, "shipped", "RR12ch", by="boss"))
+
+        self.assertEqual(self.find_all(text="rr12CH"), [order])
+
     def test_by_text(self) -> None:
         """People are found by parts of what they typed, without case and accents."""
         order = self.order(
