@@ -97,6 +97,7 @@ class GroupFiles:
     def compact(self, **through: int) -> None:
         """Drop the entries up to an index, replica by replica."""
         for name, index in through.items():
+            done(self.storages[name].flush())
             done(self.storages[name].write(Write(compact_through=index, sync=False)))
 
     def close(self) -> None:
