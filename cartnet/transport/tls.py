@@ -24,7 +24,7 @@ from twisted.internet.ssl import (
     trustRootFromCertificates,
 )
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
-from twisted.protocols.tls import TLSMemoryBIOFactory
+from twisted.protocols.tls import BufferingTLSTransport, TLSMemoryBIOFactory
 from twisted.python.failure import Failure
 from typing_extensions import override
 from zope.interface import implementer
@@ -182,9 +182,25 @@ class _Endpoint:
     ) -> Deferred[Any]:
         factory = _Trial(protocolFactory, self._refused)
         secure = TLSMemoryBIOFactory(self._options, True, factory)
+        secure.protocol = _Encrypting
         secure.noisy = False
         connecting: Deferred[Any] = self._endpoint.connect(secure)
         return connecting.addCallback(lambda tls: tls.wrappedProtocol.wrappedProtocol)
+
+
+class _Encrypting(BufferingTLSTransport):
+    """Closes the socket when the other side ends TLS, even while writes are paused.
+
+    Twisted would resume the producer instead, drop all that it writes, and never tell
+    it of the end.
+    """
+
+    @override
+    def dataReceived(self, data: bytes) -> None:
+        super().dataReceived(data)
+        stream: Any = self.transport
+        if stream.disconnecting:
+            stream.unregisterProducer()
 
 
 class _Trial(WrappingFactory):

@@ -13,8 +13,10 @@ from twisted.internet.defer import Deferred
 from twisted.internet.endpoints import TCP4ServerEndpoint, connectProtocol
 from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.task import Clock
+from twisted.internet.testing import StringTransport
 from twisted.internet.threads import deferToThread
 from twisted.logger import formatEvent
+from twisted.protocols.tls import TLSMemoryBIOFactory
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
@@ -170,6 +172,40 @@ class TlsTests(TestCase):
         self.assertGreater(len(b"".join(self.seen)), 1_000)
         self.assertNotIn(b"hello", b"".join(self.seen))
         self.assertNotIn(b"s1r1", b"".join(self.seen))
+
+    async def test_closed_while_much_is_unsent(self) -> None:
+        """The dialler hears of the end, though its writes were paused just then."""
+        lost: Deferred[None] = Deferred()
+
+        class Leaving(Protocol):
+            @override
+            def dataReceived(self, data: bytes) -> None:
+                self.transport.write(b"bye")
+                self.transport.loseConnection()
+
+        class Sending(Protocol):
+            @override
+            def dataReceived(self, data: bytes) -> None:
+                self.transport.registerProducer(StringTransport(), True)
+                self.transport.write(bytes(100_000))
+
+            @override
+            def connectionLost(self, reason: Any = None) -> None:
+                lost.callback(None)
+
+        own = self.credentials("s1r0", "required")
+        leaving = TLSMemoryBIOFactory(
+            own.of_port(), False, Factory.forProtocol(Leaving)
+        )
+        address = f"127.0.0.1:{await self.listen(leaving)}"
+        book = Book(
+            Topology("demo", (Group("s1", "shard", (Member("s1r0", address),)),))
+        )
+        network = SecureNetwork(SocketNetwork(reactor), own, book, Clock())
+        sending = await connectProtocol(network.client(address), Sending())
+        sending.transport.write(b"hello")
+
+        self.assertIsNone(await lost.addTimeout(15, outside(reactor).clock))
 
     async def test_old_versions(self) -> None:
         """Neither a replica nor a console speaks TLS that can be broken."""
