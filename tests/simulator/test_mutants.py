@@ -212,6 +212,7 @@ PINNED = {
     "M126": pinned(1, "R9", "transfer", **CHANGING),
     "M127": pinned(1, "R9", "transfer", **CHANGING),
     "M128": pinned(1, "R9", "transfer", **CHANGING),
+    "M129": pinned(1, "R9", "transfer", **CHANGING),
 }
 """Where each is caught."""
 

@@ -68,7 +68,7 @@ class MovedTests(SynchronousTestCase):
             cluster.stop()
 
     def test_other_names(self) -> None:
-        """Another set of members is another group, wherever they are."""
+        """A name that only the configuration has is needed for no majority."""
         with running(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_all()
             cluster.stop()
@@ -76,6 +76,8 @@ class MovedTests(SynchronousTestCase):
             cluster.addresses["s1r3"] = f"127.0.0.1:{port}"
             cluster.configure()
 
-            line = cluster.refused("--role", "all")
+            cluster.start_replica("s1r0")
+            cluster.start_replica("s1r1")
 
-            self.assertIn("s1r3 is no member there", line)
+            self.assertIn(cluster.wait_for_leader("s1"), ("s1r0", "s1r1"))
+            cluster.stop()

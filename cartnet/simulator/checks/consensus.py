@@ -213,6 +213,10 @@ class Consensus:
                 " of ",
                 term,
             )
+        if seen.roster.index:
+            self._check_elected(name, raft, seen)
+
+    def _check_elected(self, name: str, raft: Raft, seen: _Seen) -> None:
         voted = [
             v for v in seen.roster.members if self._files.binds(v, raft.term, name)
         ]

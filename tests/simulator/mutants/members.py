@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from cartnet.consensus.candidate import _Campaign
 from cartnet.consensus.leader import Leader
 from cartnet.consensus.quorum import reached_by_majority
 from cartnet.consensus.raft import Raft
@@ -79,3 +80,11 @@ def _(replace: Replace) -> None:
 @mutant("M128", "a learner never becomes a voter")
 def _(replace: Replace) -> None:
     replace(Changing, "_promote", lambda self, name, roster: None)
+
+
+@mutant("M129", "the vote of a replica that is no voter counts")
+def _(replace: Replace) -> None:
+    def are_majority(self: Any, names: set[str]) -> bool:
+        return 2 * len(names) > len(self.raft.voters)
+
+    replace(_Campaign, "_are_majority", are_majority)
