@@ -1,0 +1,44 @@
+"""What a service may do, and what the tests are run with."""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from pathlib import Path
+
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
+from twisted.trial.unittest import SynchronousTestCase
+
+TOP = Path(__file__).resolve().parent.parent
+
+
+class DeploymentTests(SynchronousTestCase):
+    def test_pinned(self) -> None:
+        """All that the project asks for is pinned to a version that will do, with
+        hashes, and to no index."""
+        text = (TOP / ".ci" / "requirements.txt").read_text("utf-8")
+        pinned = {}
+        for line in text.replace("\\\n", "").splitlines():
+            pin = re.fullmatch(r"([\w.-]+)==(\S+) .*--hash=sha256:\w{64}", line)
+            assert pin is not None, line
+            pinned[pin[1]] = pin[2]
+        whole = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
+        asked = whole["project"]["dependencies"] + whole["build-system"]["requires"]
+        for extra in whole["project"]["optional-dependencies"].values():
+            asked += extra
+        for each in map(Requirement, asked):
+            if each.name != "cartnet":
+                self.assertIn(pinned[canonicalize_name(each.name)], each.specifier)
+        self.assertNotIn("://", text)
+
+    def test_few_rights(self) -> None:
+        """Neither unit nor container runs as root, or may write to the system."""
+        unit = (TOP / "deploy" / "cartnet.service").read_text("utf-8").splitlines()
+        for line in ("User=cartnet", "NoNewPrivileges=yes", "ProtectSystem=strict"):
+            self.assertIn(line, unit)
+        container = (TOP / "deploy" / "Containerfile").read_text("utf-8")
+        self.assertEqual(re.findall(r"(?m)^USER (.*)", container), ["65534:65534"])
+        self.assertIn(
+            "--read-only", (TOP / "docs" / "deployment.md").read_text("utf-8")
+        )
