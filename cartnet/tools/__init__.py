@@ -4,6 +4,7 @@ Read in this order::
 
     main.py       the command line
     ctl.py        one admin command, over the admin port
+    pinning.py    TLS to that port
     remote.py         the same, over a console's HTTP API
     reacting.py       a reactor that runs no longer than a tool
     web.py            one operator's session at a console

@@ -162,7 +162,7 @@ def ask(
     seconds_max = configuration.timing.request_timeout + 2
     asking = Asking(
         [each.address for each in configuration.topology.balancers.members],
-        lambda address: Balancer(address, seconds_max, configuration.tls),
+        lambda address: Balancer(address, seconds_max, configuration),
         operator_password(password_file, configuration),
         threading.Event().wait,
         Uptime().seconds,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+import ssl
 from collections.abc import Mapping, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final
@@ -13,22 +14,62 @@ from cartnet.limits import LINE_BYTES_MAX
 from cartnet.topology.address import is_loopback, split
 
 if TYPE_CHECKING:
-    from cartnet.topology.configuration import Tls
+    from cartnet.topology.configuration import Configuration, Tls
+    from cartnet.topology.groups import Topology
 
 CONNECT_SECONDS_MAX: Final = 3.0
 
 
-def connect(address: str, tls: Tls | None) -> socket.socket:
-    """Connect to a replica's port, in clear: to another machine only where that may be.
+def connect(address: str, configuration: Configuration | None) -> socket.socket:
+    """Connect to a replica's port, by TLS where the cluster speaks it.
 
-    :raises OSError: nobody answers, or only elsewhere.
+    Failing that it is in clear on this machine, and with a replica that takes no TLS
+    while that is only offered.
+
+    :raises OSError: nobody answers, or nobody who can be believed.
     """
     connection = socket.create_connection(split(address), CONNECT_SECONDS_MAX)
-    own, other = connection.getsockname()[0], connection.getpeername()[0]
-    if tls is None or tls.mode != "required" or own == other or is_loopback(own):
+    if configuration is None or (tls := configuration.tls) is None:
         return connection
-    connection.close()
-    raise OSError("this tool speaks no TLS, so it has to run on a balancer's host")
+    with connection:
+        own, other = connection.getsockname()[0], connection.getpeername()[:2]
+        try:
+            return secure(connection, address, tls, configuration.topology)
+        except OSError as error:
+            is_here = own == other[0] or is_loopback(own)
+            if not is_here and (tls.mode == "required" or isinstance(error, Unproven)):
+                raise
+    return socket.create_connection(other, CONNECT_SECONDS_MAX)
+
+
+class Unproven(OSError):
+    """What answers is not known to be the replica that was dialled."""
+
+
+def secure(
+    connection: socket.socket, address: str, tls: Tls, topology: Topology
+) -> ssl.SSLSocket:
+    """Go on by TLS with the replica at ``address``, or with any where none has that.
+
+    :raises OSError: it takes no TLS, or is :class:`Unproven`.
+    """
+    authority = str(tls.authority).format(replica="console")
+    try:
+        context = ssl.create_default_context(cafile=authority)
+    except OSError as error:
+        raise Unproven(f"tls_authority: {authority}: {error.strerror}") from None
+    context.check_hostname = False  # Certificates name replicas, not hosts.
+    try:
+        secured = context.wrap_socket(connection)
+    except ssl.SSLCertVerificationError as error:
+        raise Unproven(f"TLS: {error.verify_message}") from None
+    there = [n for n in topology.names if topology.member(n).address == address]
+    certificate: Any = secured.getpeercert()
+    named = certificate.get("subjectAltName", ())
+    if not any(("DNS", name) in named for name in there or topology.names):
+        secured.close()
+        raise Unproven("TLS: its certificate is for another name")
+    return secured
 
 
 class Failed(msgspec.Struct):
@@ -54,10 +95,13 @@ class Balancer:
     """
 
     def __init__(
-        self, address: str, reply_seconds_max: float, tls: Tls | None = None
+        self,
+        address: str,
+        reply_seconds_max: float,
+        configuration: Configuration | None = None,
     ) -> None:
         """Connect to ``address``; wait for replies up to ``reply_seconds_max``."""
-        self._socket = connect(address, tls)
+        self._socket = connect(address, configuration)
         self._socket.settimeout(reply_seconds_max)
         self._unread = b""
         self._id = 0

@@ -9,6 +9,7 @@ from typing import Final
 
 from cartnet.limits import ADMIN_COMMAND_SECONDS_MAX
 from cartnet.tools.failure import ToolError
+from cartnet.tools.pinning import pinned
 from cartnet.topology.configuration import Configuration
 from cartnet.topology.listening import listening
 
@@ -100,14 +101,16 @@ def _connect(listen: str) -> socket.socket:
                 connection.close()
                 raise
             return connection
-        if where.kind not in ("tcp", "tcp6") or not where.port:
-            raise ToolError(f"ctl speaks to tcp: and unix: endpoints, not to {listen}")
+        if where.kind not in ("tcp", "tcp6", "ssl") or not where.port:
+            raise ToolError(
+                f"ctl speaks to ssl:, tcp: and unix: endpoints, not to {listen}"
+            )
         host = _EVERYWHERE.get(where.host, where.host or "")
         if where.kind == "tcp6" and where.host is None:
             host = "::1"
         connection = socket.create_connection((host, where.port), CONNECT_SECONDS_MAX)
         connection.settimeout(REPLY_SECONDS_MAX)
-        return connection
+        return pinned(connection, listen) if where.encrypted else connection
     except OSError as error:
         raise ToolError(
             f"nothing answers at the admin port, {listen}: {error.strerror or error};"

@@ -50,13 +50,9 @@ def listening(text: str) -> Listening:
 
     :raises ValueError: with a sentence that says what is wrong.
     """
-    parts = [
-        re.sub(r"\\(.)", r"\1", part) for part in re.split(r"(?<!\\):", text.strip())
-    ]
-    kind, arguments = parts[0], parts[1:]
+    kind, arguments, named = _parts(text)
     if not re.fullmatch(r"[a-z][a-z0-9]*", kind) or not arguments:
         raise ValueError(f"{text!r} is no Twisted server endpoint string")
-    named = dict(part.split("=", 1) for part in arguments if "=" in part)
     port = named.get("port")
     if port is None and kind in _PORT_KINDS and "=" not in arguments[0]:
         port = arguments[0]
@@ -65,3 +61,18 @@ def listening(text: str) -> Listening:
     if port is None or not re.fullmatch(r"[0-9]{1,5}", port) or int(port) > PORT_MAX:
         raise ValueError(f"{text!r} names no port from 0 to {PORT_MAX}")
     return Listening(kind, named.get("interface") or None, int(port))
+
+
+def tls_files(text: str) -> list[str]:
+    """Name the files of an ``ssl:`` endpoint string, its certificate's first."""
+    named = _parts(text)[2]
+    key = named.get("privateKey", "server.pem")
+    return [named.get("certKey", key), key, named.get("extraCertChain", key)]
+
+
+def _parts(text: str) -> tuple[str, list[str], dict[str, str]]:
+    kind, *arguments = [
+        re.sub(r"\\(.)", r"\1", part) for part in re.split(r"(?<!\\):", text.strip())
+    ]
+    named = dict(part.split("=", 1) for part in arguments if "=" in part)
+    return kind, arguments, named

@@ -8,6 +8,7 @@
     certified.py  whom a certificate is for
     expiry.py     warnings before one ends
     listening.py  the ports of the admin line and of the console
+    renewing.py   with TLS that takes renewed files
     writing.py    writes that need not wait for the reactor
 
 The listening side is :mod:`cartnet.replica.conversation`; the handshake itself is

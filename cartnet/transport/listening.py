@@ -31,6 +31,10 @@ def listen(
     :raises StartError: it is not to be had.
     """
     outcome: list[IListeningPort | Failure] = []
+    if text.startswith("ssl:"):
+        from cartnet.transport.renewing import Renewing
+
+        reactor = Renewing(reactor, text, factory)
     # Which kinds of endpoint there are is up to plugins, and so is what they raise for
     # a wrong option or an unfit file.
     try:

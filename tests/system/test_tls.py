@@ -2,13 +2,23 @@
 
 from __future__ import annotations
 
+import shutil
+import ssl
+import subprocess
+import sys
+from dataclasses import replace
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.tools import ctl
+from cartnet.tools.balancer import Unproven, connect, secure
+from cartnet.tools.certificates import make
+from cartnet.tools.failure import ToolError
+from cartnet.topology.configuration import load
 from tests.system.clusters import running
 from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
 REQUIRED = """tls = required
@@ -39,4 +49,56 @@ class TlsTests(SynchronousTestCase):
                 eventually(lambda: refused in cluster.logs(), refused)
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertEqual(ada.call("checkout")["total"], 100)
+            cluster.stop()
+
+    def test_tools(self) -> None:
+        """They speak TLS, and believe the replica that they have dialled alone."""
+        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+            cluster.tls = REQUIRED.replace("certs/", f"{cluster.folder}/certs/")
+            cluster.configure()
+            make(cluster.folder / "certs", "test", cluster.addresses, 1)
+            make(cluster.folder / "other", "test", (), 1)
+            cluster.start_all()
+            cluster.wait_until_says("all", "serving")
+            found, address = load(cluster.folder / "cartnet.ini"), cluster.balancers[0]
+            assert found.tls is not None
+            with connect(address, found) as connection:
+                self.assertIsInstance(connection, ssl.SSLSocket)
+            other = replace(found.tls, authority=cluster.folder / "other/authority.pem")
+            for meant, tls in ((cluster.addresses["it0"], found.tls), (address, other)):
+                with connect(address, None) as clear, self.assertRaises(Unproven):
+                    secure(clear, meant, tls, found.topology)
+            talked = subprocess.run(
+                [sys.executable, "-m", "cartnet", "talk"],
+                input=b'{"id":1,"call":"watch_inventory"}\n\nno\n{"id":2,"call":"get_inventory"}',
+                cwd=cluster.folder,
+                capture_output=True,
+                timeout=CONDITION_SECONDS_MAX,
+                check=True,
+            )
+            self.assertIn(b'{"id":2,"ok":', talked.stdout)
+            cluster.stop()
+
+    def test_renewed_at_an_edge(self) -> None:
+        """An `ssl:` port takes new files once they fit; `ctl` believes no others."""
+        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+            folder = cluster.folder
+            make(folder, "test", ("own", "new"), 1)
+            shutil.copy(folder / "own.pem", folder / "old.pem")
+            port = f"ssl:{cluster.admin_port}:interface=127.0.0.1"
+            cluster.start_all(
+                "--admin", f"{port}:privateKey=own-key.pem:certKey=own.pem"
+            )
+            found = load(folder / "cartnet.ini")
+            for end, shown, other in (
+                (".pem", "old", "new"),
+                ("-key.pem", "new", "old"),
+            ):
+                shutil.copy(folder / f"new{end}", folder / f"own{end}")
+                listed, _ = ctl.run(
+                    found, ["list"], f"{port}:certKey={folder}/{shown}.pem"
+                )
+                self.assertIn("s1r0", listed)
+                with self.assertRaisesRegex(ToolError, "another certificate"):
+                    ctl.run(found, ["list"], f"{port}:certKey={folder}/{other}.pem")
             cluster.stop()
