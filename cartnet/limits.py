@@ -203,6 +203,20 @@ KEY_SECONDS_MAX: Final = 24 * 3600
 SESSION_SECONDS_MAX: Final = 30 * 24 * 3600
 """A session ends this long after its login (log time)."""
 
+SESSION_LEAD_SHARE: Final = 0.1
+"""A session may be idle for so much longer than the shop says: the log hears of its use
+once in that time."""
+
+SESSIONS_REMEMBERED_MAX: Final = 20_000
+"""Of so many a port knows whose they are, and a leader when they were used; of others
+that is read again."""
+
+CALLS_PER_MINUTE_MAX: Final = 6_000
+"""The highest limit that a shop can give an address or an account."""
+
+CALLERS_COUNTED_MAX: Final = 4_096
+"""Addresses or accounts that one limit counts for; the longest silent are forgotten."""
+
 SESSIONS_PER_USER_MAX: Final = 100
 """One more login ends the oldest session."""
 
@@ -774,6 +788,19 @@ DONE_SECONDS_MAX: Final = 15.0
 """What is seen to happen to a replica is what an operator has done to it, if that was
 no longer ago (or no longer after)."""
 
+HISTORY_SAMPLE_SECONDS: Final = 60
+HISTORY_ITEMS_MAX: Final = 12
+"""A console keeps a sample for each such time, with the stock of so many items."""
+
+HISTORY_SECONDS_MAX: Final = 7 * 24 * 3600
+HISTORY_SAMPLES_MAX: Final = 240
+HISTORY_EVENTS_MAX: Final = 2_000
+"""What one ``get_history`` tells of: samples are merged, older events left out."""
+
+HISTORY_SAMPLES_BYTES_MAX: Final = 4 * 1024 * 1024
+HISTORY_EVENTS_BYTES_MAX: Final = 256 * 1024
+"""At these sizes their files are renamed, as log files are."""
+
 TIMELINE_EVENTS_MAX: Final = 500
 """Events of the cluster that a console remembers; the oldest are forgotten first."""
 
@@ -809,6 +836,10 @@ LOG_TAIL_BYTES_MAX: Final = 256 * 1024
 """Lines that are shown of a log file's end, and the bytes that are looked at for
 them: of longer lines there are fewer."""
 
+AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
+"""Refusals that a port puts into the audit log, and as many acts of customers."""
+
+AUDIT_FILE_BYTES_MAX: Final = 64 * 1024 * 1024
 LOG_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
 LOG_FILES_KEPT: Final = 3
 """A log file that has grown to its size is renamed, and the oldest one is deleted."""

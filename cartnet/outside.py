@@ -52,6 +52,8 @@ if TYPE_CHECKING:
 
     from cartnet.seams import Network, Stopwatch
 
+_LOOPBACK_OF: Final = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only looked up)
+
 
 class SocketNetwork:
     """TCP endpoints for addresses; a host with a colon is an IPv6 one."""
@@ -61,21 +63,28 @@ class SocketNetwork:
         reactor: Any,
         interfaces: Mapping[str, str] | None = None,
         names: Names | None = None,
+        bound: Mapping[str, tuple[str, int]] | None = None,
     ) -> None:
         """
         :param interfaces: the addresses of this machine that hosts stand for; one that
             is missing is such an address itself.
         :param names: knows the addresses of others.
+        :param bound: the interface and port of this process's addresses, where a
+            container or NAT stands between.
         """
+        self._bound = bound or {}
         self._reactor = reactor
         self._interfaces = interfaces or {}
         self._names = names or Names(reactor)
 
     def client(self, address: str) -> IStreamClientEndpoint:
-        return _ClientEndpoint(self._reactor, self._names, *split(address))
+        # Not every NAT lets what is behind it reach itself from outside.
+        host, port = self._bound.get(address) or split(address)
+        host = _LOOPBACK_OF.get(host, host)
+        return _ClientEndpoint(self._reactor, self._names, host, port)
 
     def server(self, address: str) -> IStreamServerEndpoint:
-        host, port = split(address)
+        host, port = self._bound.get(address) or split(address)
         interface = self._interfaces.get(host, host)
         endpoint = TCP6ServerEndpoint if ":" in interface else TCP4ServerEndpoint
         return _WatchfulEndpoint(
@@ -264,10 +273,15 @@ def spare_log_context(reactor: Any) -> None:
         module["log"] = SimpleNamespace(callWithLogger=call, msg=log.msg, err=log.err)
 
 
-def outside(reactor: Any, interfaces: Mapping[str, str] | None = None) -> Seams:
+def outside(
+    reactor: Any,
+    interfaces: Mapping[str, str] | None = None,
+    bound: Mapping[str, tuple[str, int]] | None = None,
+) -> Seams:
     """Everything that is handed in, from the reactor and the operating system.
 
     :param interfaces: see :class:`SocketNetwork`.
+    :param bound: likewise.
     """
 
     def in_thread(function: Callable[..., Any], *args: Any) -> Deferred[Any]:
@@ -280,7 +294,7 @@ def outside(reactor: Any, interfaces: Mapping[str, str] | None = None) -> Seams:
         crowded=Descriptors().crowded,
         random=random.Random(os.urandom(16)),
         token_bytes=os.urandom,
-        network=SocketNetwork(reactor, interfaces),
+        network=SocketNetwork(reactor, interfaces, bound=bound),
         disk=ThreadedDisk(reactor),
         in_thread=in_thread,
     )

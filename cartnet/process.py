@@ -17,6 +17,7 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 import cartnet
+from cartnet.calls.rates import unknown_calls
 from cartnet.errors import Refused
 from cartnet.limits import CONSOLE_ALONE_SECONDS_MAX, LEADER_POLL_SECONDS
 from cartnet.observability.terminal import complain, give_up, say
@@ -85,6 +86,9 @@ class Process(Service):
         self._terminals = [number for number in range(3) if os.isatty(number)]
         self._admin_port: IListeningPort | None = None
         self._told_password = False
+        # A restored inventory has an operator already, and no file with a password.
+        inventory = plan.configuration.topology.inventory.preference[:1]
+        self._is_new = not any(os.path.exists(plan.database(n)) for n in inventory)
         self._began = self._clock.seconds()
 
     # --- start ----------------------------------------------------------------------
@@ -123,6 +127,12 @@ class Process(Service):
     def _open(self) -> None:
         """Claim the files and the ports, say at the terminal where they are, and let
         the console watch."""
+        configuration = self._plan.configuration
+        if unknown := unknown_calls(configuration.shop):
+            raise StartError(
+                f"{configuration.source}: [shop] has a limit for {', '.join(unknown)}:"
+                " expected all, or a call of the shop such as checkout"
+            )
         if isinstance(self._supervisor, InProcess):
             self._supervisor.claim()
         admin_note = self._listen_admin()
@@ -159,7 +169,7 @@ class Process(Service):
         say(f"admin    {admin_note}")
         if self._console is not None:
             say(f"console  {self._console.url}")
-        if self._makes_operator or self._has_password:
+        if (self._makes_operator and self._is_new) or self._has_password:
             self._tell_password()
 
     def _tell_password(self) -> None:
@@ -203,7 +213,8 @@ class Process(Service):
         if topology.inventory.name in groups or self._plan.configuration.engine:
             await self._inventory_served()
         database = self._plan.configuration.engine is not None
-        if database and self._has_password and not self._told_password:
+        made_here = database or self._makes_operator
+        if made_here and self._has_password and not self._told_password:
             self._tell_password()  # It had no operator yet.
         seconds = self._clock.seconds() - self._began
         verb = "leads" if len(leaders) == 1 else "lead"

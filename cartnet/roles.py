@@ -72,7 +72,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         logs = Logs(configuration.logs)
     except OSError as error:
         raise _no_log(error) from None
-    bare = outside(reactor, plan.interfaces)
+    bare = outside(reactor, plan.interfaces, plan.bound)
     seams = secured(configuration, bare, (*plan.replicas, "console")[0])
     logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(seams.in_thread, logs.tail)
@@ -473,6 +473,7 @@ class Replicas:
                         broken,
                     ),
                     receivers=configuration.receivers,
+                    idle_minutes=configuration.shop.idle_minutes,
                 )
             case _:
                 assert_never(group.kind)

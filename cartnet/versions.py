@@ -21,5 +21,8 @@ as a whole, accounts have addresses, and people besides the operator may be staf
 BATCHED: Final = 6
 """From this one on a row of a file's log may hold several entries."""
 
+IDLE: Final = 6
+"""From this one on sessions may end by idleness."""
+
 NEWEST: Final = BATCHED
 """What this release speaks at the newest; each file that it opens has this format."""

@@ -25,7 +25,7 @@ SHOWN = {
     3: "transport/test_tls.py test_another_name test_another_authority test_expired",
     4: "transport/test_tls.py test_another_name",
     5: "wire/test_hello.py test_each_difference_is_told",
-    6: "transport/test_tls.py test_renewed",
+    6: "transport/test_tls.py test_renewed system/test_tls.py test_renewed_at_an_edge",
     7: "topology/test_configuration.py test_packaged_demo"
     " calls/test_inventory.py test_made_once system/test_story.py test_terminal",
     8: "replica/test_listener.py test_trusted_connection_remembers_no_session"
@@ -66,7 +66,8 @@ SHOWN = {
     27: "admin/test_protocol.py test_required test_guessing test_no_password_is_needed",
     28: "calls/test_rights.py test_every_call",
     29: "admin/test_protocol.py test_audit console/test_calls.py test_commands"
-    " calls/test_inventory.py test_logins_are_logged",
+    " calls/test_inventory.py test_logins_are_logged"
+    " calls/test_audit.py test_who_did_what system/test_audit.py test_every_port",
     30: "admin/test_protocol.py test_quit test_exit test_exit_from_elsewhere",
     31: "system/test_faults.py test_switched_off"
     " replica/test_gate.py test_end_by_themselves",
@@ -92,7 +93,9 @@ SHOWN = {
     43: "console/test_api.py test_login test_login_over_tls",
     44: "console/test_api.py test_login_ends_the_session_it_came_with test_logout"
     " console/test_calls.py test_ends_with_the_session",
-    45: "shop/test_accounts.py test_ends_by_log_time",
+    45: "shop/test_accounts.py test_ends_by_log_time test_no_longer_than_any"
+    " calls/test_idleness.py test_ends_when_idle"
+    " postgresql/test_sessions.py test_kept_and_ended",
     46: "console/test_api.py test_content_types test_origins"
     " console/test_site.py test_methods",
     47: "console/test_socket.py test_origins test_no_websocket test_bad_cookies",
@@ -127,12 +130,13 @@ SHOWN = {
     66: "console/test_site.py test_announced_body test_chunked_body test_not_http"
     " test_slow_request test_idle",
     67: "console/test_api.py test_too_many_failures console/test_proxies.py"
-    " test_limits console/test_site.py test_requests_of_all",
+    " test_limits console/test_site.py test_requests_of_all"
+    " calls/test_rates.py test_address test_account",
     68: "replica/test_pending.py test_bounded replica/test_listener.py"
     " test_too_much_in_the_replica",
     69: "console/test_api.py test_bad_queries",
     # Files, logs, releases
-    70: "system/test_storm.py test_process_each"
+    70: "system/test_storm.py test_process_each calls/test_audit.py test_no_secrets"
     " console/test_api.py test_passwords_are_not_repeated"
     " tools/test_databases.py test_hashes_are_never_whole",
     71: "observability/test_logs.py test_one_event_is_one_line test_escapes",
@@ -141,6 +145,8 @@ SHOWN = {
     73: "tools/test_restoring.py test_whole test_without_credentials test_damaged",
     74: "ruff S608",
     75: "ruff TID251",
+    76: "test_deployment.py test_pinned",
+    77: "test_deployment.py test_few_rights",
     78: "storage/test_snapshot.py test_unsound test_rows_that_no_table_takes"
     " replica/test_snapshots.py test_damaged",
 }
@@ -173,6 +179,9 @@ class SecurityTests(SynchronousTestCase):
         text = PAGE.read_text("utf-8")
         rows = re.findall(r"(?m)^\| (\d+) \| .* \| (.+) \|$", text)
         self.assertEqual([int(number) for number, _ in rows], [*range(1, 79)])
+        for number, shown in rows:
+            if int(number) not in SHOWN:
+                self.assertRegex(shown, "^does not apply: ")
 
         made = re.sub(
             r"(?m)^(\| (\d+) \| .* \| ).+ \|$",

@@ -20,6 +20,7 @@ from cartnet.limits import (
     ADMIN_FAILURE_SECONDS,
     ADMIN_FAILURES_FREE,
 )
+from cartnet.observability.audit import Act
 from cartnet.topology.address import is_loopback
 from cartnet.wire.shown import one_line
 from cartnet.wire.verbs import VERBS
@@ -142,11 +143,13 @@ class Session:
                 outcome += f": {refused.message}"
             text = reply_text(refused, as_json)
         if is_done or self._ration.admits():
+            who, code = "(admin)" if self._is_open else None, outcome.partition(":")[0]
             self._logger.info(
                 "admin {who}: {command}: {outcome}",
                 who=self._who,
                 command=_audited(words),
                 outcome=one_line(outcome),
+                audit=Act(who, self._host or None, _audited(words), code),
             )
         return Said(text, after)
 

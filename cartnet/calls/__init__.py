@@ -11,6 +11,7 @@ Read in this order::
     cart_feed.py         each session's cart as it changes, from any replica
     account_calls.py     accounts: made, changed and forgotten, and lost passwords
     logins.py            login, logout, whoami
+    idleness.py          sessions that end when nobody uses them
     tokens.py            what a login gives, and what it tells of a device later
     passwords.py         argon2id off the reactor, few at once
     throttle.py          delays for those who try too often
@@ -26,6 +27,9 @@ Read in this order::
     router.py            the whole shop API, each call to the group that decides it
     routing.py           the groups, and which one a session is of
     rights.py            whose session it is, and what they may do
+    users.py             whose session it is, remembered for the next two
+    audit.py             which calls the audit log has, and what it says of them
+    rates.py             how often an address and an account may call
     guarded.py           a watch of staff's, which ends with the session
     shard_ids.py         which shard an order is on
     order_routes.py      the balancer's part in orders: which shard, who asks

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
+from cartnet.calls.audit import AUDITED, Audit
+from cartnet.calls.idleness import Idleness
 from cartnet.calls.tokens import hashed
+from cartnet.calls.users import Users
 from cartnet.checkout.waiting import within
 from cartnet.errors import Refused
 from cartnet.shop.accounts import UNAUTHENTICATED, session_user
@@ -50,6 +54,7 @@ class Answering:
     """Decodes a request's arguments and has its method answer it, in bounded time.
 
     :param broken: told of a failure that must not be: the replica is to stop.
+    :param idle_minutes: after which a session ends that nobody uses, if any.
     """
 
     def __init__(
@@ -62,13 +67,21 @@ class Answering:
         *,
         public: Mapping[str, Method],
         internal: Mapping[str, Method],
+        idle_minutes: int | None = None,
     ) -> None:
         self.store = store
         self.seams = seams
         self._request_timeout = request_timeout
         self._logger = logger
         self._broken = broken
-        self._methods = {**public, **internal}
+        self._audit = Audit(Users(self._whose), seams.clock, logger)
+        audited = {
+            name: partial(self._audited, method)
+            for name, method in public.items()
+            if name in AUDITED
+        }
+        self.idleness = Idleness(store, seams.clock, idle_minutes)
+        self._methods = self.idleness.around({**public, **audited, **internal})
         self._internal = frozenset(internal)
         # In the order in which they came; a dict, since sets have none.
         self._in_hand: dict[Deferred[object], None] = {}
@@ -110,6 +123,14 @@ class Answering:
         args = decode_arguments(request.call, request.args, trusted=caller.trusted)
         deadline = self.seams.clock.seconds() + self._request_timeout
         return method(Asked(request, caller, args, deadline))
+
+    def _audited(self, method: Method, asked: Asked) -> Awaitable[object]:
+        """Audit who comes past the balancers; those have done so for all others."""
+        return method(asked) if asked.caller.trusted else self._audit.do(method, asked)
+
+    async def _whose(self, asked: Asked) -> str:
+        answer: Any = await self._methods["whoami"](asked)
+        return str(answer["user"])
 
     def _failed(self, failure: Failure, call: str) -> Failure:
         if failure.check(CancelledError) and self._stopped:

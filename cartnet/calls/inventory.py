@@ -53,6 +53,7 @@ class InventoryCalls:
     :param first_password: puts a made one where the operator finds it.
     :param beside: what else its leader does.
     :param receivers: who is to get the feed of orders, as the log calls them.
+    :param idle_minutes: after which a session of the operator's ends, if any.
     :param broken: told of a failure that must not be: the replica is to stop.
     """
 
@@ -69,6 +70,7 @@ class InventoryCalls:
         first_password: FirstPassword,
         beside: Leading | None = None,
         receivers: tuple[str, ...] = (),
+        idle_minutes: int | None = None,
     ) -> None:
         self._receivers = receivers
         self._beside = beside
@@ -122,6 +124,7 @@ class InventoryCalls:
                 "conservation": self._conservation,
                 "reset_operator_password": self._reset_operator_password,
             },
+            idle_minutes=idle_minutes,
         )
         self._items.answering = people.answering = own.answering = self._answering
         self._logins = own.logins = Logins(self._answering, passwords, None, logger)

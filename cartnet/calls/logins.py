@@ -70,7 +70,8 @@ class Logins:
             renewed = await self.hash(asked, password)
         drawn = self._answering.seams.token_bytes(TOKEN_BYTES)
         token = new_token(self._answering.store.group.name, drawn, renewed or known)
-        opened = OpenSession(username, known, hashed(token), renewed)
+        seconds = self._answering.idleness.seconds
+        opened = OpenSession(username, known, hashed(token), renewed, seconds)
         try:
             await self._answering.propose(opened, asked.deadline)
         except Refused as refused:

@@ -11,15 +11,18 @@ from twisted.internet.defer import Deferred, ensureDeferred, fail
 from cartnet import versions
 from cartnet.calls.account_routes import AccountRoutes
 from cartnet.calls.answering import Asked, Method
+from cartnet.calls.audit import Audit
 from cartnet.calls.catalogue_routes import CatalogueRoutes
 from cartnet.calls.order_feed import OrderFeed
 from cartnet.calls.order_routes import OrderRoutes
 from cartnet.calls.pricing import priced
+from cartnet.calls.rates import Rates
 from cartnet.calls.rights import Rights
 from cartnet.calls.routing import Routing
 from cartnet.calls.shard_ids import ShardIds
 from cartnet.calls.shop_info import info_of
 from cartnet.calls.staff_routes import StaffRoutes
+from cartnet.calls.users import Users
 from cartnet.errors import Refused
 from cartnet.topology.shop import Shop
 from cartnet.wire.answers import PricedCart
@@ -41,6 +44,8 @@ if TYPE_CHECKING:
 
 class Router:
     """Routes each call to the group that decides it.
+
+    :ivar users: whose the sessions are that it has seen.
 
     :param groups: a client for each group of the topology, by its name.
     :param catalogue: this balancer's copy of the inventory.
@@ -85,7 +90,7 @@ class Router:
             "catalogue": self._items.pass_on,
             "inventory": staff.pass_on,
         }
-        self._methods: dict[str, Method] = {
+        methods: dict[str, Method] = {
             **{name: ways[call.via] for name, call in CALLS.items() if call.via},
             **accounts.methods,
             **self._items.methods,
@@ -97,6 +102,9 @@ class Router:
             "checkout": self._checkout,
             "get_shop": self._get_shop,
         }
+        self.users = users = Users(self._whose)
+        audited = Audit(users, seams.clock, logger).around(methods)
+        self._methods = Rates(self._shop, users, rights, seams.clock).around(audited)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Do one request; fail with one of the codes of ``docs/protocol.md``."""
@@ -119,6 +127,13 @@ class Router:
     def shard_of(self, request: Request) -> Client:
         """Return the shard that gave the session out: see :class:`Routing`."""
         return self._routing.shard_of(request)
+
+    async def _whose(self, asked: Asked) -> str:
+        request = asked.request
+        answer = await self._routing.group_of(request).call(
+            "whoami", session=request.session, resend=True, deadline=asked.deadline
+        )
+        return str(msgspec.json.decode(answer)["user"])
 
     def _pass_on(self, asked: Asked, args: Any = None) -> Deferred[Any]:
         """Have the group do it that gave the session out."""

@@ -130,6 +130,7 @@ class ShardCalls:
                 **handling.internal,
                 **people.internal,
             },
+            idle_minutes=shop.idle_minutes,
         )
         handling.answering = people.answering = self._answering
         self._logins = Logins(self._answering, passwords, store.group.name, logger)

@@ -33,6 +33,7 @@ Read in this order::
     observer.py   watches the cluster, and tells those who watch it here
     groups.py     what the replicas of a group say, put together
     timeline.py   what has happened to the cluster
+    history.py    what charts and timeline have shown, kept in files
     light.py      whether stock is conserved
     report.py     the cluster at one moment, as the operator's page gets it
     load.py       what this console has to do

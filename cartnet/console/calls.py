@@ -5,20 +5,17 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast
 
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, DeferredLock
 from twisted.python.failure import Failure
 
 from cartnet.calls.answering import Asked
+from cartnet.calls.audit import Audit
 from cartnet.calls.guarded import Guarded
 from cartnet.checkout.waiting import within
 from cartnet.console.definitions import CONSOLE_CALLS
-from cartnet.errors import OUTCOME_UNKNOWN, Code, Refused
-from cartnet.observability.ration import Ration
+from cartnet.errors import Code, Refused
 from cartnet.replica.ports import Watching
-from cartnet.replica.refusals import Refusals
 from cartnet.supervisor.hosting import observe
-from cartnet.wire.definitions import STAFF_WRITES
-from cartnet.wire.shown import one_line
 from cartnet.wire.verbs import VERBS
 
 if TYPE_CHECKING:
@@ -35,18 +32,9 @@ if TYPE_CHECKING:
 Answered: TypeAlias = Callable[[str, float, Code | None], None]
 """Told of every answer: the call, the seconds it took, the code of its error if any."""
 
-_TO_THE_CLUSTER: Final = frozenset({"control_replica", "transfer", "get_log"})
+_AUDITED: Final = frozenset({"control_replica", "transfer"})
+_TO_THE_CLUSTER: Final = _AUDITED | {"get_log", "get_history"}
 """Calls by which the operator looks after the replicas, not after the shop."""
-
-AUDITED: Final = STAFF_WRITES | _TO_THE_CLUSTER | {"resume_receiver"}
-"""Calls of which the log keeps who asked, from where, for what, and what came of it."""
-
-_READS: Final = frozenset({"get_log"})
-"""Of those the ones that change nothing: pages ask for them again and again, so only
-that one was refused is kept, and once."""
-
-_TO_ANYBODY: Final = frozenset({"unauthenticated", "forbidden", "bad_request"})
-"""What is said before it is known that the operator asks."""
 
 _ON_REPLICAS: Final = frozenset({"status", "heartbeat"})
 
@@ -85,12 +73,14 @@ class ConsoleCalls:
         operators: Operators,
         cluster: Cluster,
         observed: Observed,
+        history: Callable[[int], Deferred[Any]],
         carts: Carts,
         seams: Seams,
         request_timeout: float,
         logger: Logger,
     ) -> None:
         """
+        :param history: reads what is kept of the last so many seconds.
         :param request_timeout: seconds within which a request is answered.
         :param logger: the process's, which keeps what operators did.
         """
@@ -102,18 +92,22 @@ class ConsoleCalls:
         self._clock = seams.clock
         self._request_timeout = request_timeout
         self._logger = logger
-        self._refused_reads = Refusals(logger, seams.clock)
-        self._ration = Ration(logger, seams.clock)
+        self._history = history
+        self._reading = DeferredLock()
+        self._users = router.users
+        self._audit = Audit(self._users, seams.clock, logger)
         self._on_logout: list[Callable[[str], None]] = []
         self._on_answer: list[Answered] = []
-        self._methods: dict[str, Callable[[Asked], Awaitable[object]]] = {
+        methods: dict[str, Callable[[Asked], Awaitable[object]]] = {
             "watch_cart": carts.watch,
             "watch_cluster": self._watch_cluster,
             "get_cluster": self._get_cluster,
             "control_replica": self._control_replica,
             "transfer": self._transfer,
             "get_log": self._get_log,
+            "get_history": self._get_history,
         }
+        self._methods = self._audit.around(methods, _AUDITED)
         assert self._methods.keys() == CONSOLE_CALLS.keys()
 
     def on_logout(self, listener: Callable[[str], None]) -> None:
@@ -132,10 +126,8 @@ class ConsoleCalls:
         """
         began = self._clock.seconds()
         answer = Deferred.fromCoroutine(self._do(request, caller))
-        if request.call in AUDITED:
-            answer.addBoth(self._audit, request, caller)
         if request.call in _TO_THE_CLUSTER:
-            answer = self._in_time(answer)
+            answer = self._in_time(answer.addErrback(self._failed, request.call))
         return answer.addBoth(self._answered, request.call, began)
 
     async def _do(self, request: Request, caller: Caller) -> object:
@@ -173,40 +165,20 @@ class ConsoleCalls:
             listener(call, seconds, code)
         return outcome
 
-    def _audit(self, outcome: Any, request: Request, caller: Caller) -> Any:
-        code, came_of_it = None, "ok"
-        if isinstance(outcome, Failure):
-            if not isinstance(outcome.value, Refused):
-                self._logger.failure("{call} failed", outcome, call=request.call)
-                outcome = Failure(
-                    Refused("internal", "that failed for a reason that the log has")
-                )
-            refused: Any = outcome.value
-            code, came_of_it = refused.code, f"{refused.code}: {refused.message}"
-        if request.call in _READS:
-            reader = f"{request.call} {caller.address}"
-            if code is None:
-                self._refused_reads.forget(reader)
-                return outcome
-            if not self._refused_reads.is_news(reader, came_of_it):
-                return outcome
-        elif not (code is None or code in OUTCOME_UNKNOWN or self._ration.admits()):
-            # Nothing was done, and anybody may be refused as often as they like.
-            return outcome
-        self._logger.info(
-            "console, {who} at {address}: {call} {args}: {outcome}",
-            who="somebody" if code in _TO_ANYBODY else "staff",
-            address=caller.address,
-            call=request.call,
-            args=one_line(bytes(request.args).decode("utf-8", "replace"), 200),
-            outcome=one_line(came_of_it),
-        )
-        return outcome
+    def _failed(self, failure: Failure, call: str) -> Failure:
+        if failure.check(Refused):
+            return failure
+        self._logger.failure("{call} failed", failure, call=call)
+        return Failure(Refused("internal", "that failed for a reason that the log has"))
 
     # --- The operator's --------------------------------------------------------------
 
     async def _confirm(self, asked: Asked) -> str:
-        return await self._operators.confirm(asked.request.session, asked.deadline)
+        session = asked.request.session
+        user = await self._operators.confirm(session, asked.deadline)
+        assert session is not None, "it has been confirmed"
+        self._users.note(session, user)
+        return user
 
     async def _watch_cluster(self, asked: Asked) -> Watching:
         await self._confirm(asked)
@@ -244,8 +216,19 @@ class ConsoleCalls:
         self._observed.noted("transferred", group, target, text, user)
         return {"done": f"transferred {group} to {target}"}
 
-    async def _get_log(self, asked: Asked) -> object:
+    async def _get_history(self, asked: Asked) -> object:
         await self._confirm(asked)
+        # One at a time: the other threads are for passwords.
+        return await self._reading.run(self._history, asked.args.seconds)
+
+    async def _get_log(self, asked: Asked) -> object:
+        try:
+            await self._confirm(asked)
+        except Refused as refused:
+            # Pages ask again and again, so only that one may not is kept.
+            await self._users.learn(asked)
+            self._audit.note(asked, asked.request.session, refused.code)
+            raise
         lines = await self._cluster.log(asked.args.replica, asked.args.lines)
         return {"lines": lines}
 

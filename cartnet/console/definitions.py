@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from cartnet.console.report import ClusterReport
+from cartnet.console.report import ClusterReport, Past
 from cartnet.wire import answers, arguments
 from cartnet.wire.call import Call, by_name
 
@@ -30,6 +30,14 @@ CONSOLE_CALLS: Final = by_name(
         "staff",
         "What `get_cluster` tells as events, several a second; of the timeline only"
         " what is new",
+        right="cluster",
+    ),
+    Call(
+        "get_history",
+        arguments.GetHistory,
+        "staff",
+        "What this console has kept of charts and timeline",
+        Past,
         right="cluster",
     ),
     Call(

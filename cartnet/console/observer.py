@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -43,8 +43,15 @@ class Observer:
     """
 
     def __init__(
-        self, cluster: Cluster, load: Load, seams: Seams, logger: Logger
+        self,
+        cluster: Cluster,
+        load: Load,
+        seams: Seams,
+        logger: Logger,
+        timeline: Timeline | None = None,
+        looked: Callable[[ClusterReport], None] = lambda _: None,
     ) -> None:
+        self._looked = looked
         self._cluster = cluster
         self._load = load
         self._clock: IReactorTime = seams.clock
@@ -54,7 +61,7 @@ class Observer:
         self._groups = Groups(
             [group for group in cluster.topology.groups if group.members]
         )
-        self._timeline = Timeline(seams.wall)
+        self._timeline = timeline or Timeline(seams.wall)
         self._light = ConservationLight(cluster.inventory, seams.clock, logger)
         self._known: dict[str, Status] = {}
         # In the order in which they came; dicts, since sets have none.
@@ -190,6 +197,7 @@ class Observer:
             return
         self._looked_at = self._clock.seconds()
         self._report = self._put_together()
+        self._looked(self._report)
         served, self._served = self._served, []
         for each in served:
             each.callback(None)

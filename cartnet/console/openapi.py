@@ -80,6 +80,7 @@ _RETRY_AFTER: Final = {
 _ANY: Final[tuple[Code, ...]] = (
     "bad_request",
     "forbidden",
+    "rate_limited",
     "unavailable",
     "overloaded",
     "timeout",

@@ -145,3 +145,24 @@ class ClusterReport(msgspec.Struct, frozen=True):
     conservation: Conservation
     load: LoadReport
     timeline: tuple[Event, ...]
+
+
+class Sample(msgspec.Struct, frozen=True):
+    """How the cluster was from ``at`` to ``until``, in Unix seconds.
+
+    :ivar values: ``requests``, ``errors``, ``p50``, ``p99``, and of each group such as
+        ``writes s1`` and ``lag s1``; what was not known is missing.
+    :ivar stock: at its end: of the items with the least, by id, and of all under "".
+    """
+
+    at: float
+    until: float
+    values: dict[str, float]
+    stock: dict[str, int]
+
+
+class Past(msgspec.Struct, frozen=True):
+    """What a console has kept of some time, oldest first."""
+
+    samples: list[Sample]
+    timeline: list[Event]

@@ -10,6 +10,7 @@ from cartnet.calls.catalogue import Catalogue
 from cartnet.calls.router import Router
 from cartnet.console.calls import ConsoleCalls
 from cartnet.console.carts import Carts
+from cartnet.console.history import History
 from cartnet.console.load import Load
 from cartnet.console.metrics import Meters
 from cartnet.console.observer import Observer
@@ -17,7 +18,9 @@ from cartnet.console.operators import Operators
 from cartnet.console.proxies import Proxies
 from cartnet.console.site import Site
 from cartnet.console.sockets import WebSockets
+from cartnet.console.timeline import Timeline
 from cartnet.resources import resource
+from cartnet.storage.owner import StartError
 from cartnet.topology.listening import listening
 from cartnet.transport.listening import listen
 
@@ -52,6 +55,7 @@ class Console:
         """
         :param endpoint: where to listen, as a server endpoint string.
         :param clients: of every group, the console's own.
+        :raises StartError: the files of its history cannot be had.
         """
         topology = configuration.topology
         timeout = configuration.timing.request_timeout
@@ -71,13 +75,26 @@ class Console:
             shop=configuration.shop,
             mail=configuration.mails_links,
         )
-        self._observer = Observer(cluster, self._load, seams, logger)
+        place = listening(endpoint)
+        try:
+            self._history = history = History(
+                configuration.logs, str(place.port or place.kind), self._stock
+            )
+        except OSError as error:
+            raise StartError(
+                f"cannot write {error.filename}: {error.strerror}"
+            ) from None
+        timeline = Timeline(seams.wall, history.events(), history.happened)
+        self._observer = Observer(
+            cluster, self._load, seams, logger, timeline, history.looked
+        )
         self._carts = Carts(self._router, self._catalogue, seams.clock)
         calls = ConsoleCalls(
             self._router,
             Operators(topology, clients, seams.clock),
             cluster,
             self._observer,
+            lambda seconds: seams.in_thread(history.read, seams.wall(), seconds),
             self._carts,
             seams,
             timeout,
@@ -101,6 +118,9 @@ class Console:
             Proxies(configuration.proxies),
         )
         self._port: IListeningPort | None = None
+
+    def _stock(self) -> dict[str, int]:
+        return {name: item.stock for name, item in self._catalogue.items.items()}
 
     @property
     def url(self) -> str:
@@ -144,6 +164,7 @@ class Console:
         )
         self._carts.stop()
         self._observer.stop()
+        self._history.close()
         self._load.stop()
         self._catalogue.stop()
         self._router.stop()

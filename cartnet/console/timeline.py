@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -43,15 +43,24 @@ class Timeline:
     :ivar position: of whoever has seen all of them.
     """
 
-    def __init__(self, wall: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        wall: Callable[[], float],
+        kept: Sequence[Event] = (),
+        happened: Callable[[Event], None] = lambda _: None,
+    ) -> None:
         """
         :param wall: gives the time, in Unix seconds.
+        :param kept: the events of earlier starts, oldest first.
+        :param happened: told of each event, and again when more is known of it.
         """
-        self.position = 0
+        self.position = self._last_id = kept[-1].id if kept else 0
         self._wall = wall
-        self._last_id = 0
+        self._happened = happened
         # The events by id, each with the position of its last change.
-        self._events: dict[int, tuple[int, Event]] = {}
+        self._events = {
+            each.id: (each.id, each) for each in kept[-TIMELINE_EVENTS_MAX:]
+        }
         self._before: dict[str, Status] = {}
         self._offices: dict[str, tuple[str | None, int]] = {}
         self._versions: dict[str, int] = {}
@@ -185,6 +194,7 @@ class Timeline:
     def _keep(self, event: Event) -> None:
         self.position += 1
         self._events[event.id] = self.position, event
+        self._happened(event)
 
 
 def _led(text: str, group: str, term: int) -> str:

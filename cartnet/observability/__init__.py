@@ -4,6 +4,7 @@ Read in this order::
 
     terminal.py   lines for the person who started it
     logs.py       one readable log a replica, and one for the process
+    audit.py      who has done what, in a log of its own
     log_file.py   a file that several processes may append to, of bounded size
     ration.py     how many lines strangers may cause in it
     latencies.py  how long things took lately

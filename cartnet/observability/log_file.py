@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import fcntl
 import os
+from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from cartnet.limits import LOG_FILE_BYTES_MAX, LOG_FILES_KEPT, LOG_TAIL_BYTES_MAX
@@ -68,6 +70,12 @@ class LogFile:
             self.lost_count = 0
         except OSError:
             self.lost_count += 1
+
+    def newest_first(self) -> Iterator[bytes]:
+        """Read the lines that can be read, those of the renamed files too."""
+        for number in range(LOG_FILES_KEPT + 1):
+            with suppress(OSError):
+                yield from reversed(self._numbered(number).read_bytes().splitlines())
 
     def reopen(self) -> None:
         """Make the file anew where somebody has renamed or deleted it.

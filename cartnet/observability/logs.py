@@ -32,10 +32,15 @@ from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.errors import Refused
-from cartnet.limits import LOG_MESSAGE_CHARACTERS_MAX, LOG_TRACEBACK_CHARACTERS_MAX
+from cartnet.limits import (
+    AUDIT_FILE_BYTES_MAX,
+    LOG_MESSAGE_CHARACTERS_MAX,
+    LOG_TRACEBACK_CHARACTERS_MAX,
+)
 from cartnet.observability.log_file import LogFile, tail
 
 PROCESS: Final = "cartnet"
+AUDIT: Final = "audit"
 
 _NOISE: Final = frozenset(
     {"Starting factory {factory!r}", "Stopping factory {factory!r}"}
@@ -57,16 +62,19 @@ def escaped(text: str) -> str:
 
 def format_line(event: LogEvent, replica: str, term: int | None) -> str:
     """Format one event, with its traceback if it has one; ends with a line feed."""
-    at = datetime.fromtimestamp(event.get("log_time", 0), UTC)
     level = event.get("log_level") or LogLevel.info
     message = formatEvent(event)
     if len(message) > LOG_MESSAGE_CHARACTERS_MAX:
         rest = len(message) - LOG_MESSAGE_CHARACTERS_MAX
         message = f"{message[:LOG_MESSAGE_CHARACTERS_MAX]}... ({rest} more)"
     who = replica if term is None else f"{replica} term={term}"
-    time = at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
-    line = f"{time} {level.name:<8} {who} {escaped(message)}\n"
+    line = f"{_time(event)} {level.name:<8} {who} {escaped(message)}\n"
     return line + _traceback(event)
+
+
+def _time(event: LogEvent) -> str:
+    at = datetime.fromtimestamp(event.get("log_time", 0), UTC)
+    return at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def _traceback(event: LogEvent) -> str:
@@ -89,16 +97,25 @@ class FileObserver:
 
     :param term: the replica's current term, asked for at each event; None for a
         process, which has none.
+    :param audit: where the acts go that events have.
     """
 
     def __init__(
-        self, file: LogFile, replica: str, term: Callable[[], int] | None
+        self,
+        file: LogFile,
+        replica: str,
+        term: Callable[[], int] | None,
+        audit: LogFile | None = None,
     ) -> None:
         self._file = file
         self._replica = replica
         self._term = term
+        self._audit = audit
 
     def __call__(self, event: LogEvent) -> None:
+        is_own = event.get("cartnet_replica", self._replica) == self._replica
+        if AUDIT in event and is_own and self._audit is not None:
+            self._audit.write(event[AUDIT].line(_time(event), self._replica))
         if not _is_worth_a_line(event):
             return
         # A replica's event says whose it is, to the process's file too.
@@ -125,7 +142,9 @@ class Logs:
         self._folder = folder
         self._publisher = publisher
         self._files: dict[str, LogFile] = {}
-        self.process = FileObserver(self._file(PROCESS), PROCESS, term=None)
+        own = self._file(PROCESS)
+        self._files[AUDIT] = LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)
+        self.process = FileObserver(own, PROCESS, None, self._files[AUDIT])
 
     def _file(self, name: str) -> LogFile:
         if name not in self._files:
@@ -138,7 +157,7 @@ class Logs:
         :param term: the replica's current term.
         :raises OSError: if its file cannot be opened.
         """
-        own = FileObserver(self._file(name), name, term)
+        own = FileObserver(self._file(name), name, term, self._files[AUDIT])
         both = LogPublisher(own, self._publisher)
 
         @implementer(ILogObserver)

@@ -31,6 +31,7 @@ from cartnet.shop.commands import (
     FinishCheckout,
     FinishReturn,
     Found,
+    KeepSession,
     KeyedCommand,
     MarkOrder,
     MergeCart,
@@ -88,7 +89,7 @@ if TYPE_CHECKING:
 
 _OF_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
 _USER = """
-SELECT s.username, s.opened_index, s.ends_at,
+SELECT s.username, s.opened_index, s.ends_at, s.latest,
   (SELECT COALESCE(MAX(number), 0) FROM remembered_keys k
     WHERE k.username = s.username),
   (SELECT number FROM remembered_keys k WHERE k.username = s.username AND k.key = ?)
@@ -113,6 +114,7 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             | RemoveFromCart()
             | MergeCart()
             | BeginCheckout()
+            | KeepSession()
             | CloseSession()
         ):
             _lock_account(cursor, _OF_SESSION, command.session)
@@ -201,16 +203,16 @@ def know(tables: Objects, command: AnyCommand) -> None:
     if not rows:
         tables.know_none(Session, command.session)
         return
-    username, opened_index, ends_at, last, number = rows[0][:5]
-    tables.know(Session(command.session, username, opened_index, ends_at))
+    username, opened_index, ends_at, latest, last, number = rows[0][:6]
+    tables.know(Session(command.session, username, opened_index, ends_at, latest))
     keys.know(tables, username, command.key, last, number)
     if not shops:
         return
-    version, pending = rows[0][5:7]
+    version, pending = rows[0][6:8]
     if version is None:
         tables.know_none(Cart, username)
     else:
-        lines = [CartLine(*row[7:]) for row in rows if row[7] is not None]
+        lines = [CartLine(*row[8:]) for row in rows if row[8] is not None]
         tables.know(Cart(username, version, pending, tuple(lines)))
 
 

@@ -165,6 +165,8 @@ def open_session(
         assert known.username == username, "a session token belongs to one user"
         return SessionOpened(username)
     tables.put(Session(command.session, username, index, now + SESSION_SECONDS_MAX))
+    if command.seconds is not None:
+        keep_session(tables, now, command.session, command.seconds)
     for surplus in tables.select(
         Session,
         "username = ? ORDER BY opened_index DESC LIMIT 1 OFFSET ?",
@@ -173,6 +175,29 @@ def open_session(
     ):
         tables.remove(surplus)
     return SessionOpened(username)
+
+
+def time_left(tables: Tables, session: str, now: int) -> int | None:
+    """Return in how many seconds a session ends; ``None`` where use changes nothing.
+
+    So it is for guests, who could not log in again.
+    """
+    found = tables.get(Session, session)
+    if found is None or found.ends_at <= now or leaving.is_guest(found.username):
+        return None
+    return found.ends_at - now
+
+
+def keep_session(tables: Tables, now: int, session: str, seconds: int) -> None:
+    """Have a session end in ``seconds``, but no later than its login allows."""
+    found = tables.get(Session, session)
+    if found is None or time_left(tables, session, now) is None:
+        return
+    latest = found.latest or found.ends_at
+    ends_at = min(now + seconds, latest)
+    tables.put(replace(found, ends_at=ends_at, latest=latest))
+    # A replica that has just started has no note, and must forget it at the same entry.
+    tables.note(Session, min(ends_at, tables.notes.get(Session, 0)))
 
 
 def close_session(tables: Tables, now: int, session: str) -> SessionClosed | Refusal:
@@ -202,5 +227,5 @@ def forget_ended(tables: Tables, now: int) -> None:
     ):
         _end(tables, ended)
     left = tables.select(Session, "TRUE ORDER BY ends_at LIMIT 1")
-    # None ends before that: those to come are opened later, and last as long.
+    # None ends before that: those to come last as long, or bring the note forward.
     tables.note(Session, left[0].ends_at if left else now + SESSION_SECONDS_MAX)

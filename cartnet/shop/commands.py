@@ -170,12 +170,23 @@ class OpenSession(Command, frozen=True, tag="open_session"):
 
     :ivar renewed: a stronger hash of the same password, which takes the other's place;
         since ``versions.DESCRIBED``.
+    :ivar seconds: after which it ends unless it is kept; since ``versions.IDLE``.
     """
 
     username: str
     password_hash: str
     session: str
     renewed: str | None = None
+    seconds: int | None = None
+
+
+class KeepSession(Command, frozen=True, tag="keep_session"):
+    """A session is in use: it ends in ``seconds``, unless it is kept again."""
+
+    since = versions.IDLE
+
+    session: str
+    seconds: int
 
 
 class CloseSession(Command, frozen=True, tag="close_session"):
@@ -431,6 +442,7 @@ ShardCommand = (
     | EndSessions
     | DeleteAccount
     | OpenSession
+    | KeepSession
     | CloseSession
     | AddToCart
     | SetQuantity

@@ -35,6 +35,7 @@ from cartnet.shop.commands import (
     CloseSession,
     EndSessions,
     Found,
+    KeepSession,
     NoteAhead,
     OpenSession,
     SetPassword,
@@ -164,6 +165,9 @@ class InventoryMachine:
                 return _set_stock(tables, index, command)
             case OpenSession():
                 return accounts.open_session(tables, index, now, command)
+            case KeepSession():
+                accounts.keep_session(tables, now, command.session, command.seconds)
+                return Nothing()
             case CloseSession():
                 return accounts.close_session(tables, now, command.session)
             case SetPassword():

@@ -17,6 +17,7 @@ from cartnet.shop.commands import (
     Command,
     EndSessions,
     Found,
+    KeepSession,
     KeyedCommand,
     NoteAhead,
     OpenSession,
@@ -311,6 +312,7 @@ InventoryCommand = (
     | OpenSession
     | SetPassword
     | EndSessions
+    | KeepSession
     | CloseSession
     | SetOperatorPassword
     | PutItem

@@ -20,6 +20,7 @@ from cartnet.shop.commands import (
     CreateAccount,
     DeleteAccount,
     EndSessions,
+    KeepSession,
     OpenGuest,
     OpenSession,
     SetPassword,
@@ -40,6 +41,7 @@ AccountCommand = (
     | EndSessions
     | DeleteAccount
     | OpenSession
+    | KeepSession
     | CloseSession
 )
 
@@ -57,6 +59,9 @@ def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():
             return accounts.open_session(tables, index, now, command)
+        case KeepSession():
+            accounts.keep_session(tables, now, command.session, command.seconds)
+            return Nothing()
         case CloseSession():
             return accounts.close_session(tables, now, command.session)
         case SetPassword():

@@ -105,12 +105,14 @@ class Session(msgspec.Struct, frozen=True, gc=False):
     """A login.
 
     :ivar session: the SHA-256 of its token, in hex.
+    :ivar latest: when it ends however much it is used; 0 where that is ``ends_at``.
     """
 
     session: str
     username: str
     opened_index: int
     ends_at: int
+    latest: Annotated[int, Since(6)] = 0
 
 
 # Found by user and key. Rows are numbered by log index, so that the oldest are found

@@ -9,6 +9,7 @@ Read in this order::
     receivers.py      webhooks and mail
     configuration.py  cartnet.ini -> Configuration
     effective.py      and back
+    binding.py        where replicas listen, if not where others find them
     listening.py      Twisted's server endpoint strings
     wanted.py         what a command line asks for
     placement.py      that, held against the configuration: what one process runs

@@ -22,6 +22,7 @@ from cartnet.limits import (
 )
 from cartnet.resources import resource
 from cartnet.topology.address import is_loopback, place, split
+from cartnet.topology.binding import Binding, binding_of
 from cartnet.topology.groups import (
     BALANCERS,
     INVENTORY,
@@ -104,6 +105,7 @@ class Configuration:
     :ivar webhooks: the programs that are told what becomes of orders.
     :ivar mail: how people are.
     :ivar backups: where they are made, or None.
+    :ivar listen: where replicas listen, or None for their own addresses.
     :ivar source: the file's name, for messages.
     """
 
@@ -129,6 +131,7 @@ class Configuration:
     webhooks: tuple[Webhook, ...] = ()
     mail: Mail | None = None
     backups: Backups | None = None
+    listen: Binding | None = None
     source: str = FILE_NAME
 
     @property
@@ -247,6 +250,7 @@ def parse(text: str, source: str) -> Configuration:
         webhooks=webhooks_of(sections),
         mail=mail_of(sections["mail"]),
         backups=_backups(sections["backup"]),
+        listen=binding_of(cluster),
         source=source,
     )
     check_places(configuration)
@@ -409,6 +413,12 @@ def check_exposure(configuration: Configuration) -> None:
                 f" {member.name} at {member.address}; expected a long random string,"
                 " the same on every host"
             )
+    binding = configuration.listen
+    if binding and not configuration.secret and not is_loopback(binding.interface):
+        raise ConfigurationError(
+            f"{source}: [cluster] secret = (nothing): other machines reach replicas"
+            f" on {binding.interface}; expected a long random string"
+        )
     listen = configuration.admin_listen
     if listen and listening(listen).exposed and not configuration.admin_password:
         raise ConfigurationError(

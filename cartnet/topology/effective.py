@@ -8,7 +8,7 @@ from typing import Final
 from cartnet.topology.configuration import Configuration
 from cartnet.topology.receivers import PREFIX
 from cartnet.topology.settings import SET
-from cartnet.topology.shop import tax_text
+from cartnet.topology.shop import per_minute_text, tax_text
 
 _PASSWORD: Final = re.compile(r"(?<=//)([^:]*:).*(?=@)|([?&]\w*password=)[^&]*")
 
@@ -30,6 +30,7 @@ def to_ini(configuration: Configuration) -> str:
             "tls_certificate": certificate,
             "tls_key": key,
             "tls_authority": authority,
+            "listen": str(configuration.listen) if configuration.listen else None,
         },
         "timing": {
             "heartbeat": _number(timing.heartbeat),
@@ -78,6 +79,9 @@ def to_ini(configuration: Configuration) -> str:
         "shipping": _whole(terms.shipping),
         "shipping_free_from": _whole(terms.shipping_free_from),
         "tax": None if terms.tax is None else tax_text(terms.tax),
+        "idle_minutes": _whole(shop.idle_minutes),
+        "address_limit": per_minute_text(shop.address_limit),
+        "account_limit": per_minute_text(shop.account_limit),
     }
     for webhook in configuration.webhooks:
         sections[f"{PREFIX}{webhook.name}"] = {

@@ -56,6 +56,13 @@ class Plan:
         """Whether every replica of the cluster is here."""
         return self.replicas == self.configuration.topology.names
 
+    @property
+    def bound(self) -> dict[str, tuple[str, int]]:
+        """Where ``[cluster] listen`` has the replicas here listen, by address."""
+        listen, topology = self.configuration.listen, self.configuration.topology
+        addresses = [topology.member(name).address for name in self.replicas]
+        return {each: listen.of(each) for each in addresses} if listen else {}
+
     def options(self, replica_name: str) -> tuple[str, ...]:
         """What a process that runs this one replica is told besides its name.
 
@@ -139,7 +146,7 @@ def make_plan(
         processes=wanted.processes,
         host_given=wanted.host is not None,
         regrouped=group,
-        interfaces=find_here(hosts),
+        interfaces={} if configuration.listen else find_here(hosts),
     )
 
 

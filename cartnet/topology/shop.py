@@ -8,10 +8,12 @@ from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo
 
 from cartnet.limits import (
+    CALLS_PER_MINUTE_MAX,
     INTEGER_MAX,
     PAYMENT_MINUTES_DEFAULT,
     PAYMENT_MINUTES_MAX,
     QUANTITY_MAX,
+    SESSION_SECONDS_MAX,
     TAX_MAX,
 )
 from cartnet.topology.settings import is_url
@@ -21,6 +23,10 @@ if TYPE_CHECKING:
 
 ASKED: Final = ("name", "email", "address", "phone", "note")
 """What a shop may ask of those who buy."""
+
+ALL_CALLS: Final = "all"
+PerMinute = tuple[tuple[str, int], ...]
+"""Calls, or :data:`ALL_CALLS`, each with how many of them a minute may have."""
 
 _RATE: Final = re.compile(r"([0-9]{1,2})(?:[.,]([0-9]{1,2}))?")
 
@@ -71,6 +77,9 @@ class Shop:
     :ivar ask: what a checkout is asked for, of :data:`ASKED`.
     :ivar unpaid_pieces: so many of an item are held for a customer who has not paid, or
         None where that has no bound.
+    :ivar idle_minutes: a session ends that is not used for so long, or None.
+    :ivar address_limit: how often one address may call.
+    :ivar account_limit: how often one customer may.
     """
 
     name: str = "cartnet"
@@ -87,6 +96,9 @@ class Shop:
     pages: tuple[tuple[str, str], ...] = ()
     accept: str | None = None
     unpaid_pieces: int | None = None
+    idle_minutes: int | None = None
+    address_limit: PerMinute = ()
+    account_limit: PerMinute = ()
 
     @property
     def needs(self) -> tuple[str, ...]:
@@ -152,7 +164,29 @@ def shop_of(section: Section) -> Shop:
         pages,
         accept,
         section.whole_or_none("unpaid_pieces", 1, QUANTITY_MAX),
+        section.whole_or_none("idle_minutes", 1, SESSION_SECONDS_MAX // 60),
+        _per_minute(section, "address_limit"),
+        _per_minute(section, "account_limit"),
     )
+
+
+def _per_minute(section: Section, key: str) -> PerMinute:
+    rates: dict[str, int] = {}
+    for word in section.lines(key).replace(",", " ").split():
+        rate = re.fullmatch(r"([a-z_]+)=([1-9][0-9]{0,8})", word)
+        if rate is None or rate[1] in rates or int(rate[2]) > CALLS_PER_MINUTE_MAX:
+            section.refuse(
+                key,
+                f"expected calls a minute, from 1 to {CALLS_PER_MINUTE_MAX}, such as"
+                " all=600 checkout=10",
+            )
+        rates[rate[1]] = int(rate[2])
+    return tuple(rates.items())
+
+
+def per_minute_text(rates: PerMinute) -> str | None:
+    """Return limits as the section has them."""
+    return " ".join(f"{call}={most}" for call, most in rates) or None
 
 
 def _pages(section: Section) -> tuple[tuple[str, str], ...]:

@@ -15,6 +15,7 @@ from msgspec import Meta
 
 from cartnet.limits import (
     CART_LINES_MAX,
+    HISTORY_SECONDS_MAX,
     LOG_LINES_DEFAULT,
     ORDERS_PER_PAGE_DEFAULT,
     STAGED_ITEMS_MAX,
@@ -464,6 +465,17 @@ class Transfer(Arguments, frozen=True):
 
     group: GroupName
     to: ReplicaName
+
+
+class GetHistory(Arguments, frozen=True):
+    seconds: Annotated[
+        int,
+        Meta(
+            ge=1,
+            le=HISTORY_SECONDS_MAX,
+            description=f"an integer from 1 to {HISTORY_SECONDS_MAX}",
+        ),
+    ]
 
 
 class GetLog(Arguments, frozen=True):

@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 from twisted.internet.task import Clock
+from twisted.logger import Logger
 
 from cartnet.calls.catalogue import Catalogue
 from cartnet.calls.inventory import InventoryCalls
@@ -13,6 +14,7 @@ from cartnet.calls.passwords import Passwords
 from cartnet.calls.router import Router
 from cartnet.calls.shard import ShardCalls
 from cartnet.front.local import LocalClient
+from cartnet.observability.audit import Act
 from cartnet.replica.ports import Watching
 from cartnet.topology.groups import Topology, group_of_addresses
 from cartnet.topology.shop import Shop
@@ -58,6 +60,8 @@ class Market:
 
     def __init__(self, shop: Shop | None = None) -> None:
         self.clock = Clock()
+        self.caller = STRANGER
+        self._events: list[Any] = []
         self.broken: list[Any] = []
         self.groups = {
             name: MemoryGroup(
@@ -78,6 +82,7 @@ class Market:
             *common,
             operator_password=PASSWORD,
             first_password=FirstPasswords([]),
+            idle_minutes=(shop or Shop()).idle_minutes,
         )
         self._calls = {"it": inventory}
         self._reach("it")
@@ -104,12 +109,17 @@ class Market:
             self.catalogue,
             self.seams,
             TIMEOUT,
-            quiet(),
+            Logger(observer=self._events.append),
             shop=shop,
         )
         self.catalogue.start()
         self.run(1)
         self.operator = self.log_in("it", "operator", PASSWORD)
+
+    @property
+    def acts(self) -> list[Act]:
+        """What the balancer has given the audit log."""
+        return [event["audit"] for event in self._events if "audit" in event]
 
     def _reach(self, name: str) -> None:
         group, calls = self.groups[name], self._calls[name]
@@ -139,7 +149,7 @@ class Market:
         """
         key = args.pop("key", None)
         request = Request(1, call, msgspec.Raw(msgspec.json.encode(args)), session, key)
-        answer = self._done(self.router.call(request, STRANGER))
+        answer = self._done(self.router.call(request, self.caller))
         if isinstance(answer, Watching):
             return answer
         return msgspec.json.decode(msgspec.json.encode(answer))

@@ -110,10 +110,10 @@ class SessionTests(Routing):
 
     def test_logout(self) -> None:
         """Logging out ends the session where it lives."""
-        self.shard.answer = lambda request: ok()
+        self.shard.answer = lambda request: ok(user="ann")
 
         self.assertEqual(self.ask("logout", session="s1.token"), {})
-        self.assertEqual(self.shard.calls, ["logout"])
+        self.assertEqual(self.shard.calls, ["whoami", "logout"])
 
     @given(TOKENS, st.sampled_from(sorted(CART_CALLS | CATALOGUE_CALLS)))
     @examples(50)
@@ -462,7 +462,7 @@ class InventoryTests(Routing):
         """Answer as the inventory does."""
         if request["call"] == "get_inventory":
             return ok(revision=6, items=ITEMS)
-        return ok(revision=6)
+        return ok(revision=6, user="operator")
 
     def test_operator_calls(self) -> None:
         """The operator's changes go to the inventory, each with a key; what it is then
@@ -494,7 +494,7 @@ class InventoryTests(Routing):
         def unreadable(request: Any) -> Any:
             if request["call"] == "get_inventory":
                 return error("unavailable")
-            return ok(revision=6)
+            return ok(revision=6, user="operator")
 
         self.inventory.answer = unreadable
         put = ARGUMENTS["put_item"]

@@ -28,6 +28,7 @@ from cartnet.console.report import (
     Event,
     GroupReport,
     LoadReport,
+    Past,
     ReplicaReport,
 )
 from cartnet.console.site import Site
@@ -239,6 +240,7 @@ class Shopping:
             Operators(self.topology, cast("Any", clients), cast("Any", self.clock)),
             cast("Any", self.cluster),
             self.watched,
+            lambda seconds: succeed(Past([], [])),
             _Carts(),
             seams,
             REQUEST_TIMEOUT,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import msgspec
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, succeed
 from twisted.logger import LogEvent
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -13,12 +13,13 @@ from cartnet.calls.answering import Asked
 from cartnet.console.calls import ConsoleCalls
 from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.console.operators import Operators
+from cartnet.console.report import Past
 from cartnet.errors import Refused
 from cartnet.limits import (
+    AUDIT_OTHERS_PER_MINUTE_MAX,
     LOG_LINES_DEFAULT,
     OPERATOR_TRUSTED_SECONDS,
     OPERATOR_WATCH_SECONDS,
-    STRANGERS_LINES_PER_MINUTE_MAX,
 )
 from cartnet.replica.ports import Sink, Subscription, Watching
 from tests.calls.balancing import REQUEST_TIMEOUT, Balancing, Visitor, request_for
@@ -31,6 +32,7 @@ SHOPPER = "s1.ann"
 ARGUMENTS: dict[str, dict[str, Any]] = {
     "control_replica": {"replica": "s1r1", "command": "kill"},
     "transfer": {"group": "s1", "to": "s1r1"},
+    "get_history": {"seconds": 60},
     "get_log": {"replica": "s1r1"},
 }
 OPERATORS_OWN = CONSOLE_CALLS.keys() - {"watch_cart"}
@@ -129,6 +131,7 @@ class ConsoleTestCase(SynchronousTestCase):
             self.operators,
             cluster_of(self.small.clock, process, Ports(process)),
             self.observed,
+            lambda seconds: succeed(Past([], [])),
             Carts(),
             self.balancing.seams,
             REQUEST_TIMEOUT,
@@ -172,7 +175,12 @@ class ConsoleTestCase(SynchronousTestCase):
         self.balancing.world.clock.run_for(seconds)
 
     def audited(self) -> list[str]:
-        return [str(e["log_format"]).format(**e) for e in self.events]
+        acts = [event["audit"] for event in self.events if "audit" in event]
+        return [
+            f"{a.who} at {a.address}: {a.what}"
+            f" {' '.join(map(str, a.args.values()))}: {a.outcome}"
+            for a in acts
+        ]
 
 
 class ShopTests(ConsoleTestCase):
@@ -213,7 +221,7 @@ class ShopTests(ConsoleTestCase):
         self.assertEqual(self.refused("logout"), "unauthenticated")
         self.assertEqual(told, [])
 
-        self.balancing.shard.answer = lambda request: ok()
+        self.balancing.shard.answer = lambda request: ok(user="ann")
         self.ask("logout", session=SHOPPER)
 
         self.assertEqual(told, [SHOPPER])
@@ -350,7 +358,9 @@ class WatchTests(ConsoleTestCase):
 
         assert self.watch.ended is not None
         self.assertEqual(self.watch.ended.code, "internal")
-        self.assertEqual(self.audited(), ["a session could not be confirmed"])
+        self.assertEqual(
+            [e["log_format"] for e in self.events], ["a session could not be confirmed"]
+        )
 
 
 class ClusterTests(ConsoleTestCase):
@@ -379,8 +389,7 @@ class ClusterTests(ConsoleTestCase):
             self.assertEqual(self.observed.notes[-1], note)
             self.assertEqual(
                 self.audited()[-1],
-                "console, staff at 192.0.2.7: control_replica"
-                f' {{"replica":"s1r1","command":"{command}"}}: ok',
+                f"operator at 192.0.2.7: control_replica s1r1 {command}: ok",
             )
 
     def test_transfer(self) -> None:
@@ -402,31 +411,21 @@ class ClusterTests(ConsoleTestCase):
             refused = self.refused("control_replica", args, session=OPERATOR)
             self.assertEqual(refused, code)
         self.refused("control_replica", session=SHOPPER)
-        self.refused("put_item", {}, session=OPERATOR)
 
         self.assertEqual(self.observed.notes, [])
-        outcomes = [line.partition("}: ")[2] for line in self.audited()]
-        self.assertEqual(
-            outcomes,
-            [
-                "not_found: no replica is called s9r9",
-                "conflict: s1r1 is alive",
-                "forbidden: this is for the operator",
-                "bad_request: item is missing; it must be 1 to 64 characters without"
-                " control characters, and no blank at either end",
-            ],
-        )
-        self.assertIn("somebody at 192.0.2.7", self.audited()[2])
+        outcomes = [line.rpartition(": ")[2] for line in self.audited()]
+        self.assertEqual(outcomes, ["not_found", "conflict", "forbidden"])
+        self.assertIn("ann at 192.0.2.7", self.audited()[2])
 
     def test_refusals_are_few(self) -> None:
         """Strangers do not wash out of the log what the operator has done."""
-        for _ in range(10 * STRANGERS_LINES_PER_MINUTE_MAX):
+        for _ in range(2 * AUDIT_OTHERS_PER_MINUTE_MAX):
             self.refused("control_replica", session=SHOPPER)
             self.refused("control_replica", {"replica": 1})
         self.control("pause")
 
-        self.assertEqual(len(self.audited()), STRANGERS_LINES_PER_MINUTE_MAX + 2)
-        self.assertIn("console, staff at", self.audited()[-1])
+        self.assertEqual(len(self.audited()), AUDIT_OTHERS_PER_MINUTE_MAX + 1)
+        self.assertIn("operator at", self.audited()[-1])
 
     def test_log(self) -> None:
         """The end of a replica's log is read, as much of it as is asked for."""
@@ -436,7 +435,7 @@ class ClusterTests(ConsoleTestCase):
         self.assertEqual(len(whole["lines"]), min(10, LOG_LINES_DEFAULT))
 
     def test_reads(self) -> None:
-        """Reading is not audited; that it was refused is, once until it is not."""
+        """Reading is not audited; that it was refused is."""
         one = {"replica": "it0", "lines": 1}
         for session in (OPERATOR, SHOPPER, SHOPPER, OPERATOR, SHOPPER):
             if session == OPERATOR:
@@ -444,11 +443,9 @@ class ClusterTests(ConsoleTestCase):
             else:
                 self.refused("get_log", one, session=session)
 
-        line = (
-            'console, somebody at 192.0.2.7: get_log {"replica":"it0","lines":1}:'
-            " forbidden: this is for the operator"
+        self.assertEqual(
+            self.audited(), ["ann at 192.0.2.7: get_log it0 1: forbidden"] * 3
         )
-        self.assertEqual(self.audited(), [line, line])
 
     def test_late(self) -> None:
         """What takes too long is answered honestly, goes on, and is audited then."""
@@ -472,5 +469,5 @@ class ClusterTests(ConsoleTestCase):
 
         self.assertEqual(caught.exception.code, "internal")
         self.assertNotIn("a secret", caught.exception.message)
-        self.assertEqual(self.audited()[0], "transfer failed")
-        self.assertIn(": internal", self.audited()[1])
+        self.assertEqual(self.events[-1]["log_format"], "{call} failed")
+        self.assertIn(": internal", self.audited()[0])

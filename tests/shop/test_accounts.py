@@ -16,6 +16,7 @@ from cartnet.shop.answers import (
 from cartnet.shop.commands import (
     CloseSession,
     CreateAccount,
+    KeepSession,
     OpenSession,
     RemoveFromCart,
 )
@@ -146,3 +147,29 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(session_user(group, "session-1"), "ada")
         self.assertEqual(session_user(group, "one-more"), "ada")
         self.assertEqual(session_user(group, others), "bob")
+
+
+class KeptSessionTests(SynchronousTestCase):
+    """Sessions that end unless they are kept."""
+
+    def test_no_longer_than_any(self) -> None:
+        """Use does not move the end that a login has, nor bring a session back."""
+        group = inventory()
+        session = group.log_in_operator()
+        for _ in range(4):
+            self.assertEqual(session_user(group, session), "operator")
+            group.do(KeepSession(session, SESSION_SECONDS_MAX // 2))
+            group.time += SESSION_SECONDS_MAX // 4
+        group.do(KeepSession(session, 60))
+
+        self.assertIsNone(session_user(group, session))
+
+    def test_forgotten_in_time(self) -> None:
+        """Whatever a replica has noted of later ends: others have no such note."""
+        group = shard()
+        group.do(KeepSession(group.log_in("ada"), 60))
+        group.do(OpenSession("ada", "hash-of-ada", "another", seconds=30))
+        for left in (1, 0):
+            group.time += 30
+            group.do(CloseSession("nobody's"))
+            self.assertEqual(len(group.replica.rows("sessions")), left)

@@ -52,3 +52,4 @@ class BackupTests(SynchronousTestCase):
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertNotIn(ada.call("checkout")["id"], orders)
             restored.stop()
+            self.assertNotIn("operator-password", restored.out("all"))

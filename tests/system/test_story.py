@@ -66,7 +66,7 @@ class StoryTests(SynchronousTestCase):
                 },
             )
             logs = {path.stem for path in (cluster.folder / "logs").iterdir()}
-            self.assertEqual(logs, {"cartnet", *cluster.addresses})
+            self.assertEqual(logs, {"cartnet", "audit", *cluster.addresses})
 
     def test_shop(self) -> None:
         """An account, a cart and an order made at one balancer are there at the others,

@@ -6,6 +6,7 @@ import { greatest, linePath, niceStep, timeStep, valueAt } from "./scale.js";
 const HEIGHT = 190;
 const MARGIN = { top: 10, right: 12, bottom: 24, left: 52 };
 const GAP_SECONDS = 3;
+const DAY_SECONDS = 86400;
 const TABLE_ROWS = 20;
 
 const clock = new Intl.DateTimeFormat(undefined, {
@@ -15,6 +16,15 @@ const clock = new Intl.DateTimeFormat(undefined, {
 /** A time of the server as this machine's clock shows it. */
 export function clockTime(seconds) {
   return clock.format(new Date(seconds * 1000));
+}
+
+const date = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
+
+/** The same, with its day where that is not today. */
+export function dayAndTime(seconds) {
+  const at = new Date(seconds * 1000);
+  const today = new Date().toDateString() === at.toDateString();
+  return `${today ? "" : `${date.format(at)}, `}${clockTime(seconds)}`;
 }
 
 /** One chart.
@@ -133,13 +143,15 @@ export class Chart {
         }, axis(value)));
     }
     const every = timeStep(seconds, Math.max(2, Math.floor(width / 110)));
-    for (let at = Math.ceil(from / every) * every; at <= now; at += every) {
+    const zone = new Date(now * 1000).getTimezoneOffset() * 60;
+    for (let at = Math.ceil((from - zone) / every) * every + zone; at <= now; at += every) {
       if (x(at) < MARGIN.left + 24 || x(at) > right - 24) continue;
-      const label = clockTime(at);
+      const label = every < DAY_SECONDS
+        ? clockTime(at).slice(0, every < 60 ? 8 : 5)
+        : date.format((at + DAY_SECONDS / 2) * 1000);
       grid.append(
         svg("line", { class: "tick", x1: x(at), x2: x(at), y1: bottom, y2: bottom + 4 }),
-        svg("text", { x: x(at), y: HEIGHT - 6, "text-anchor": "middle" },
-          every < 60 ? label : label.slice(0, 5)));
+        svg("text", { x: x(at), y: HEIGHT - 6, "text-anchor": "middle" }, label));
     }
     const gap = steps ? Infinity : GAP_SECONDS;
     const lines = series.map(({ key, slot }) => svg("path", {
@@ -162,7 +174,7 @@ export class Chart {
     this.plot.setAttribute("aria-valuemin", Math.round(from));
     this.plot.setAttribute("aria-valuemax", Math.round(now));
     this.plot.setAttribute("aria-valuenow", Math.round(at));
-    this.plot.setAttribute("aria-valuetext", [clockTime(at),
+    this.plot.setAttribute("aria-valuetext", [dayAndTime(at),
       ...shown.map(({ label, value }) => `${label} ${this.#said(value)}`)].join(", "));
     this.tip.hidden = this.#cursor === null;
     if (this.#cursor === null) {
@@ -178,7 +190,7 @@ export class Chart {
           class: `dot series-${slot}`, cx: left, cy: y(value), r: 3.5,
         })));
     this.tip.replaceChildren(
-      h("div", { class: "plot-tip-time" }, clockTime(at)),
+      h("div", { class: "plot-tip-time" }, dayAndTime(at)),
       ...shown.map(({ label, slot, value }) => h("div", { class: "plot-tip-row" },
         svg("svg", { class: "swatch", viewBox: "0 0 22 8" },
           svg("path", { class: `line series-${slot}`, d: "M1 4H21" })),
@@ -197,7 +209,7 @@ export class Chart {
       const at = newest - row * every;
       const line = this.body.children[row] ?? this.body.appendChild(h("tr"));
       replaceCells(line, "td",
-        [clockTime(at), ...series.map(({ key }) => this.#said(this.#value(key, at)))]);
+        [dayAndTime(at), ...series.map(({ key }) => this.#said(this.#value(key, at)))]);
     }
   }
 

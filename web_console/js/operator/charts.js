@@ -1,27 +1,30 @@
-// The charts: operations, latency, lag and stock over the last minutes.
+// The charts: operations, latency, lag and stock over minutes or days.
 
-import { h } from "../lib/dom.js";
+import { h, setText } from "../lib/dom.js";
 import { integer } from "../lib/format.js";
 import { Chart } from "./chart.js";
+import { History, KEPT_SECONDS } from "./history.js";
 import { HISTORY_SECONDS } from "./model.js";
 import { milliseconds, rate } from "./numbers.js";
 
-const RANGES = [60, 300, HISTORY_SECONDS];
+const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, KEPT_SECONDS];
 const LINES_MAX = 6;
 const REDRAW_MS = 900;
 
-/** The view. What it shows is kept in this page's memory, from its opening on. */
+/** The view. What this page has seen is by the second, what was before by the minute. */
 export class Charts {
   title = "Charts";
   #seconds = RANGES[0];
   #drawnAt = 0;
 
-  constructor(model) {
+  constructor(model, socket) {
+    this.history = new History(socket, () => this.draw(true));
+    this.note = h("p", { class: "muted small" });
     this.model = model;
     this.stockOf = h("select", {
       class: "select small-select", "aria-label": "Stock of", onchange: () => this.draw(true),
     });
-    const points = (key) => model.past(key);
+    const points = (key) => this.history.before(model.past(key), ({ values }) => values[key]);
     this.charts = [
       new Chart({
         name: "operations", title: "Operations a second", format: rate, axis: short,
@@ -40,16 +43,18 @@ export class Charts {
       new Chart({
         name: "stock", title: "Stock", whole: true, steps: true, format: integer,
         axis: short, tools: this.stockOf,
-        points: (key) => model.stockOf(key), series: () => this.#stock(),
+        points: (key) => this.history.before(model.stockOf(key), ({ stock }) => (
+          Object.hasOwn(stock, key) ? stock[key] : null)),
+        series: () => this.#stock(),
       }),
     ];
     this.ranges = RANGES.map((seconds) => h("button", {
       type: "button", "aria-pressed": String(seconds === this.#seconds),
       onclick: () => this.#setRange(seconds),
-    }, `${seconds / 60} min`));
+    }, span(seconds)));
     this.element = h("div", { class: "stack" },
       h("div", { class: "row between" },
-        h("p", { class: "muted small" }, "Measured by this console, kept while the page is open."),
+        this.note,
         h("div", { class: "segmented", role: "group", "aria-label": "Time range" },
           this.ranges)),
       h("div", { class: "charts" }, this.charts.map((chart) => chart.element)));
@@ -59,6 +64,10 @@ export class Charts {
     const { report } = this.model;
     if (!report || (!now && performance.now() - this.#drawnAt < REDRAW_MS)) return;
     this.#drawnAt = performance.now();
+    this.history.want(this.#seconds);
+    setText(this.note, this.history.failed
+      ? "What was before this page was opened cannot be read at the moment."
+      : "Measured by this console, and kept for a week.");
     this.#offerItems();
     for (const chart of this.charts) chart.draw(report.at, this.#seconds);
   }
@@ -118,6 +127,11 @@ export class Charts {
     });
     this.draw(true);
   }
+}
+
+function span(seconds) {
+  if (seconds < 3600) return `${seconds / 60} min`;
+  return seconds <= 86400 ? `${seconds / 3600} h` : `${seconds / 86400} d`;
 }
 
 function short(value) {

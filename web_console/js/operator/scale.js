@@ -1,6 +1,8 @@
 // Numbers to pixels: axes with round steps, paths with gaps, values at a time.
 
 const STEPS = [1, 2, 2.5, 5, 10];
+const TIME_STEPS = [5, 10, 15, 30, 60, 120, 180, 300,
+  ...[1, 2, 3, 6, 12, 24, 48, 96].map((hours) => hours * 3600)];
 
 /** The smallest round number of which `count` make at least `max`. */
 export function niceStep(max, count, whole = false) {
@@ -12,7 +14,8 @@ export function niceStep(max, count, whole = false) {
 
 /** Seconds between the labels of a time axis of `seconds`, at most `count` of them. */
 export function timeStep(seconds, count) {
-  return [5, 10, 15, 30, 60, 120, 180, 300].find((n) => seconds / n <= count) ?? 300;
+  const steps = TIME_STEPS.filter((n) => n < seconds);
+  return steps.find((n) => seconds / n <= count) ?? steps.at(-1);
 }
 
 /** The index of the last point at or before `at`; -1 where there is none. */
@@ -30,7 +33,7 @@ export function indexAt(points, at) {
 /** The value at a time: null where nothing was known within `gap` seconds before it. */
 export function valueAt(points, at, gap) {
   const index = indexAt(points, at);
-  if (index < 0 || at - points[index].at > gap) return null;
+  if (index < 0 || at - (points[index].until ?? points[index].at) > gap) return null;
   return points[index].value;
 }
 
@@ -52,7 +55,7 @@ export function linePath(points, { from, to, x, y, gap, steps }) {
     if (!joined) path += `M${left} ${y(point.value)}`;
     else if (steps) path += `H${left}V${y(point.value)}`;
     else path += `L${left} ${y(point.value)}`;
-    before = point.at;
+    before = point.until ?? point.at;
   }
   if (steps && before !== null) path += `H${x(to)}`;
   return path;

@@ -2,13 +2,13 @@
 
 import { KeyedList, fill, h, setText } from "../lib/dom.js";
 import { plural, whenUtc } from "../lib/format.js";
-import { clockTime } from "./chart.js";
+import { dayAndTime } from "./chart.js";
+import { History, KEPT_SECONDS } from "./history.js";
 import { KINDS, picture } from "./pictures.js";
 
 const SHOWN_MAX = 400;
-const date = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 
-/** What tells entries apart: ids begin anew with the console's process. */
+/** What tells entries apart: each console has ids of its own. */
 export function entryKey({ id, at }) {
   return `${id} ${at}`;
 }
@@ -27,7 +27,6 @@ export class Entry {
     this.#said = said;
     const [icon, tone, word] = KINDS[entry.kind] ?? ["question", "", entry.kind];
     const at = new Date(entry.at * 1000);
-    const today = new Date().toDateString() === at.toDateString();
     this.element.dataset.kind = entry.kind;
     fill(this.element,
       h("span", { class: `entry-icon ${tone}` }, picture(icon)),
@@ -36,7 +35,7 @@ export class Entry {
           h("span", { class: "visually-hidden" }, `${word}: `), entry.text),
         h("p", { class: "faint small" },
           h("time", { datetime: at.toISOString(), title: whenUtc(entry.at) },
-            today ? "" : `${date.format(at)}, `, clockTime(entry.at)),
+            dayAndTime(entry.at)),
           entry.group ? ` · ${entry.group}` : "",
           entry.by ? ` · by ${entry.by}` : "")));
   }
@@ -47,7 +46,8 @@ export class Timeline {
   title = "Timeline";
   #pausedAt = null;
 
-  constructor(model) {
+  constructor(model, socket) {
+    this.history = new History(socket, () => this.draw());
     this.model = model;
     this.kinds = new Set();
     this.list = h("ol", { class: "entries card" });
@@ -84,8 +84,10 @@ export class Timeline {
   }
 
   draw() {
-    const { report, timeline } = this.model;
+    const { report, timeline: live } = this.model;
     if (!report) return;
+    this.history.want(KEPT_SECONDS);
+    const timeline = [...this.history.timeline.filter(({ id }) => id < live[0]?.id), ...live];
     this.#offerGroups(report.groups);
     const newest = this.#pausedAt ?? Infinity;
     const text = this.search.value.trim().toLowerCase();

@@ -36,8 +36,8 @@ export class Views {
       programs: new Programs(shop),
       overview: new Overview(model, menu),
       replicas: new Replicas(model, menu),
-      charts: new Charts(model),
-      timeline: new Timeline(model),
+      charts: new Charts(model, page.socket),
+      timeline: new Timeline(model, page.socket),
     };
     this.person = person;
     addEventListener("beforeunload", (event) => {

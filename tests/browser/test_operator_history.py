@@ -1,0 +1,39 @@
+"""Charts and timeline of the days before a start."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+from playwright.sync_api import Browser, expect
+
+from cartnet.console.history import History
+from cartnet.console.report import Event
+from cartnet.limits import TIMELINE_SHOWN_FIRST
+from tests.browser.operating import open_page
+from tests.browser.visits import Shop, visiting
+from tests.console.test_history import report
+from tests.system.clusters import running
+
+DAY = 86_400
+
+
+def test_days_ago(chromium: Browser, tmp_path: Path) -> None:
+    """A new page of a new process shows them."""
+    with running(tmp_path / "c", {"lb": 1, "s1": 1, "it": 1}, console=True) as cluster:
+        logs, then = cluster.folder / "logs", int(time.time()) - 3 * DAY
+        logs.mkdir()
+        history = History(logs, str(cluster.console_port), lambda: {"A": 7})
+        for at in range(then, then + DAY, 30):
+            history.looked(report(at, 321))
+        for n in range(1, TIMELINE_SHOWN_FIRST + 9):
+            history.happened(Event(n, then + n, "died", "s1", "s1r0", 1, f"death {n}."))
+        history.close()
+        cluster.start_all()
+        with cluster.operator() as operator, visiting(chromium, cluster) as visits:
+            page = open_page(visits, Shop(cluster, operator), "charts")
+            page.get_by_role("button", name="7 d").click()
+            page.get_by_role("button", name="Operations a second as a table").click()
+            expect(page.get_by_role("table")).to_contain_text("321")
+            page.goto("/operator#timeline")
+            expect(page.locator(".entry").last).to_contain_text("death 1.")

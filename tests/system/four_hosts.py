@@ -1,0 +1,217 @@
+"""Three hosts that speak TLS, and a fourth that is not to get in.
+
+    python -m tests.system.four_hosts
+
+Each is a network namespace, within one of this command's own that leads nowhere. It
+needs root, iproute2 and tcpdump.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+from cartnet.errors import Refused
+from cartnet.outside import outside
+from cartnet.roles import group_clients, secured
+from cartnet.tools.certificates import make
+from cartnet.topology.configuration import load
+from tests.system.clusters import Cluster
+from tests.system.storm.namespaces import (
+    HOSTS,
+    PASSWORD,
+    SECRET,
+    Namespaces,
+    command_alone,
+    is_alone,
+)
+from tests.system.test_tls import REQUIRED
+from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+
+NAMES = ("first", "second", "third", "fourth")
+ITEM = "Marmalade of quinces"
+WORDS = (ITEM, PASSWORD, SECRET, "operator", '"call"', "argon2id")
+ASK = """
+import sys
+from twisted.internet.task import react
+from tests.system.four_hosts import ask
+react(ask, sys.argv[1:])
+"""
+
+
+async def ask(reactor: Any, file: str, shows: str) -> None:
+    """Ask, as s1r2, for what the cluster's own processes alone are told."""
+    configuration = load(Path(file))
+    seams: Any = secured(configuration, outside(reactor), "s1r2")
+    if shows == "nothing":
+        seams.edge._own.clear()
+    try:
+        await group_clients(configuration, seams, "s1r2")["it"].call(
+            "conservation", resend=True
+        )
+        print("answered")
+    except Refused:
+        print("refused")
+
+
+class Hosts:
+    """All four; each has a data folder of its own."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.network = Namespaces(
+            {name: f"{HOSTS[n]}:0" for n, name in enumerate(NAMES)}, folder
+        )
+        self.cluster = Cluster(
+            folder, {"lb": 3, "s1": 3, "it": 3}, hosts=HOSTS[:3] * 3, secret=SECRET
+        )
+
+    def start(self, tls: str) -> None:
+        cluster = self.cluster
+        cluster.tls = f"{tls}listen = 0.0.0.0\n"
+        cluster.configure(extra=f"[operator]\npassword = {PASSWORD}\n")
+        for name in NAMES[:3]:
+            (self.folder / f"{name}.out").unlink(missing_ok=True)
+            cluster.start(name, wrapper=self.network.way(name))
+        for name in NAMES[:3]:
+            cluster.wait_until_says(name, "serving")
+
+    def on_fourth(self, *arguments: str, typed: str = "") -> str:
+        done = subprocess.run(
+            [*self.network.way("fourth"), sys.executable, *arguments],
+            input=typed,
+            cwd=self.folder,
+            env={"PYTHONPATH": str(Path(__file__).resolve().parents[2])},
+            capture_output=True,
+            text=True,
+            timeout=CONDITION_SECONDS_MAX,
+            check=False,
+        )
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def call(self, call: str, session: str | None = None, **args: Any) -> Any:
+        line = {"id": 1, "call": call, "args": args} | (
+            {"session": session} if session else {}
+        )
+        answer = json.loads(
+            self.on_fourth("-m", "cartnet", "talk", typed=json.dumps(line))
+        )
+        assert "ok" in answer, answer
+        return answer["ok"]
+
+    def shop(self, user: str) -> None:
+        """Import a catalogue and buy of it, with the tools, from the fourth."""
+        (self.folder / "items.csv").write_text(
+            f"id,name,price,stock\nQ,{ITEM},4.50,9\n"
+        )
+        self.on_fourth("-m", "cartnet", "import-catalog", "items.csv")
+        assert ITEM in self.on_fourth("-m", "cartnet", "export-catalog")
+        self.call("create_account", username=user, password=PASSWORD)
+        session = self.call("login", username=user, password=PASSWORD)["session"]
+        self.call("add_to_cart", session, item="Q", quantity=2)
+        assert self.call("checkout", session)["total"] == 900
+
+    @contextmanager
+    def captured(self, what: str) -> Iterator[list[str]]:
+        """Capture the first host's cable; afterwards the list has what was readable."""
+        path, readable = self.folder / "capture", list[str]()
+        command = ["tcpdump", "-n", "-i", "first", "--immediate-mode", "-w", "-"]
+        with (
+            path.open("wb") as file,
+            subprocess.Popen(command, stdout=file, stderr=subprocess.PIPE) as dump,
+        ):
+            try:
+                assert dump.stderr is not None
+                said = dump.stderr.readline()
+                assert b"listening on" in said, said
+                yield readable
+            finally:
+                dump.terminate()
+                dump.communicate()
+        content = path.read_bytes()
+        assert len(content) > 50_000, "the hosts' traffic is in it"
+        readable += [word for word in WORDS if word.encode() in content]
+        print(
+            f"{what}: an order is placed; readable in {len(content)} bytes: {readable}"
+        )
+
+    def intrude(self) -> None:
+        """Pose as s1r2 with the right secret, and one thing wrong each time."""
+        assert self.on_fourth("-c", ASK, "cartnet.ini", "all") == "answered\n"
+        print("with all that s1r2 has: answered")
+        assert self.on_fourth("-c", ASK, "cartnet.ini", "nothing") == "refused\n"
+        assert "it has none" in self.cluster.logs()
+        print("by TLS without a certificate: refused")
+        shutil.copytree(self.folder / "certs", self.folder / "old")
+        (self.folder / "old" / "s1r2.pem").unlink()
+        make(self.folder / "old", "test", ["s1r2"], days=0)
+        right = (self.folder / "cartnet.ini").read_text()
+        for what, old, new, why in (
+            ("without TLS", "tls = required", "tls = off", "takes TLS alone"),
+            ("expired", "certs/", "old/", "certificate expired"),
+            ("with another's name", "{replica}", "s1r1", "certificate is for s1r1"),
+            ("of another cluster", "name = test", "name = other", 'cluster "'),
+        ):
+            (self.folder / "wrong.ini").write_text(right.replace(old, new))
+            assert self.on_fourth("-c", ASK, "wrong.ini", "all") == "refused\n", what
+            print(f"{what}: refused; as a member: {self.join(self.folder / what, why)}")
+
+    def join(self, own: Path, why: str) -> str:
+        """Start a replica on the fourth; return how it is turned away."""
+        self.cluster.start(
+            "fourth",
+            *("--config", "wrong.ini", "--replica", "s1r2", "--host", HOSTS[2]),
+            *("--data", str(own), "--logs", str(own), "--admin", "none"),
+            wrapper=self.network.way("fourth"),
+        )
+        log = own / "s1r2.log"
+        found = eventually(
+            lambda: (
+                log.exists() and re.search(f"is not met: (.*{why}.*)", log.read_text())
+            ),
+            why,
+        )
+        self.cluster.kill("fourth")
+        assert not re.search("term=[1-9]", log.read_text()), "it has heard of no leader"
+        return found[1]
+
+
+def main() -> int:
+    if not is_alone():
+        command = command_alone([sys.executable, "-m", "tests.system.four_hosts"])
+        if command is None:
+            sys.exit("this machine lets no network namespaces be made")
+        return subprocess.call(command)
+    with tempfile.TemporaryDirectory() as folder:
+        hosts = Hosts(Path(folder))
+        hosts.network.start()
+        try:
+            make(hosts.folder / "certs", "test", hosts.cluster.addresses, days=1)
+            with hosts.captured("without TLS") as readable:
+                hosts.start("")
+                hosts.shop("ada")
+            assert {ITEM, PASSWORD} <= set(readable), "a capture shows what is there"
+            hosts.cluster.stop()
+            with hosts.captured("with TLS") as readable:
+                hosts.start(REQUIRED)
+                hosts.intrude()
+                hosts.shop("bob")
+            assert not readable
+            hosts.cluster.stop()
+        finally:
+            hosts.cluster.end()
+            hosts.network.stop()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,49 @@
+"""Replicas that listen elsewhere than others find them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.topology.configuration import ConfigurationError, parse
+from cartnet.topology.effective import to_ini
+from tests.system.clusters import free_ports, running
+from tests.system.customers import Customer
+from tests.system.lines import Line, Lost
+
+INI = """[balancer]
+replicas = 127.0.0.1:1
+[shard:s1]
+replicas = 127.0.0.1:2
+[inventory]
+replicas = 127.0.0.1:3
+[cluster]
+listen = """
+
+
+class ListenTests(SynchronousTestCase):
+    def test_other_ports(self) -> None:
+        """A process serves although nothing leads back to it from its addresses."""
+        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+            inner = free_ports(3)
+            pairs = [f"{a}:{b}" for a, b in zip(cluster.ports[:3], inner, strict=True)]
+            cluster.tls = f"listen = 127.0.0.1 {' '.join(pairs)}\n"
+            cluster.configure()
+            cluster.start("all")
+            cluster.wait_until_says("all", "serving")
+            with Customer("ada", [f"127.0.0.1:{inner[0]}"]) as ada:
+                ada.enter()
+                ada.call("add_to_cart", {"item": "A", "quantity": 1})
+                self.assertEqual(ada.call("checkout")["total"], 100)
+            self.assertRaises(Lost, Line, cluster.balancers[0])
+            cluster.stop()
+
+    def test_settings(self) -> None:
+        """It is an address and pairs of ports; off loopback it needs a secret."""
+        self.assertIn("listen = ::1 1:9\n", to_ini(parse(f"{INI}[::1] 1:9", "x")))
+        for text in ("", "name", "::1 1", "::1 1:0", "::1 1:2:3", "127.0.0.1:1"):
+            wrong = self.assertRaises(ConfigurationError, parse, INI + text, "x")
+            self.assertIn("OUTER:INNER", str(wrong))
+        exposed = self.assertRaises(ConfigurationError, parse, f"{INI}0.0.0.0", "x")
+        self.assertIn("secret = (nothing)", str(exposed))
