@@ -86,9 +86,6 @@ class Process(Service):
         self._terminals = [number for number in range(3) if os.isatty(number)]
         self._admin_port: IListeningPort | None = None
         self._told_password = False
-        # A restored inventory has an operator already, and no file with a password.
-        inventory = plan.configuration.topology.inventory.preference[:1]
-        self._is_new = not any(os.path.exists(plan.database(n)) for n in inventory)
         self._began = self._clock.seconds()
 
     # --- start ----------------------------------------------------------------------
@@ -133,12 +130,15 @@ class Process(Service):
                 f"{configuration.source}: [shop] has a limit for {', '.join(unknown)}:"
                 " expected all, or a call of the shop such as checkout"
             )
+        # A restored inventory has an operator already, and no file with a password.
+        first = configuration.topology.inventory.preference[:1]
+        is_new = not any(os.path.exists(self._plan.database(name)) for name in first)
         if isinstance(self._supervisor, InProcess):
             self._supervisor.claim()
         admin_note = self._listen_admin()
         if self._console is not None:
             self._console.listen()
-        self._greet(admin_note)
+        self._greet(admin_note, is_new)
         if self._console is not None:
             self._console.start()
 
@@ -156,7 +156,7 @@ class Process(Service):
         complain(f"cartnet: {failure.value}")
         self._end_process(exit_status=1)
 
-    def _greet(self, admin_note: str) -> None:
+    def _greet(self, admin_note: str, is_new: bool) -> None:
         here = len(self._supervisor.names)
         topology = self._plan.configuration.topology
         replicas = "replica" if here == 1 else "replicas"
@@ -169,7 +169,7 @@ class Process(Service):
         say(f"admin    {admin_note}")
         if self._console is not None:
             say(f"console  {self._console.url}")
-        if (self._makes_operator and self._is_new) or self._has_password:
+        if (self._makes_operator and is_new) or self._has_password:
             self._tell_password()
 
     def _tell_password(self) -> None:

@@ -16,6 +16,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.limits import CONSOLE_ALONE_SECONDS_MAX
 from cartnet.process import Process
+from cartnet.topology.configuration import load
+from cartnet.topology.placement import Plan
 from tests.replica.listening import logger, seams
 
 
@@ -49,9 +51,8 @@ class StartTests(SynchronousTestCase):
         def listen() -> None:
             raise ZeroDivisionError("a mistake")
 
-        configuration = SimpleNamespace(data=Path("db"), logs=Path("logs"))
         process = Process(
-            cast("Any", SimpleNamespace(configuration=configuration, admin=None)),
+            Plan(load(), ()),
             MemoryReactor(),
             seams(Clock()),
             cast("Any", Ending("replicas", [])),

@@ -37,7 +37,7 @@ from cartnet.limits import (
 )
 from cartnet.replica.serving import Bounds, Serving
 from cartnet.topology.address import is_loopback
-from cartnet.transport.certified import TLS_FIRST_BYTE, names_in
+from cartnet.transport.certified import TLS_FIRST_BYTE, is_replicas, names_in
 from cartnet.transport.writing import Outlet
 from cartnet.wire.framing import LineSplitter, LineTooLong, is_http, is_text
 from cartnet.wire.hello import (
@@ -454,7 +454,8 @@ class Conversation(Protocol):
             return None
         if not names:
             return "the cluster's processes show a certificate, and it has none"
-        if identity.purpose == "peer" and identity.replica not in names:
+        as_replica = identity.purpose == "peer" or is_replicas(identity.replica)
+        if as_replica and identity.replica not in names:
             return f"its certificate is for {', '.join(sorted(names))}"
         return None
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any, Final
 
 TLS_FIRST_BYTE: Final = 0x16
@@ -22,3 +23,8 @@ def names_in(transport: Any) -> frozenset[str] | None:
     return frozenset(
         each.pattern.decode() for each in patterns if isinstance(each, DNSPattern)
     )
+
+
+def is_replicas(name: str) -> bool:
+    """Whether a name is a replica's; consoles and tools show any of their host's."""
+    return re.fullmatch(r"(lb|it|s[0-9]+r)[0-9]+", name) is not None

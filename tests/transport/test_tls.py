@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import msgspec
 from OpenSSL import SSL
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred
@@ -137,9 +138,13 @@ class TlsTests(TestCase):
         self.network = network
         return self.again(name)
 
-    def again(self, name: str = "s1r1") -> Deferred[Connection]:
+    def again(self, name: str = "s1r1", **other: Any) -> Deferred[Connection]:
         handshake = Handshake(
-            "dialer", lambda: identity(name), "x" * 32, SECRETS, lambda _: None
+            "dialer",
+            lambda: msgspec.structs.replace(identity(name), **other),
+            "x" * 32,
+            SECRETS,
+            lambda _: None,
         )
         endpoint = self.network.client(self.address)
         dialling = dial(
@@ -167,6 +172,15 @@ class TlsTests(TestCase):
         self.assertGreater(len(b"".join(self.seen)), 1_000)
         self.assertNotIn(b"hello", b"".join(self.seen))
         self.assertNotIn(b"s1r1", b"".join(self.seen))
+
+    async def test_calls_in_another_name(self) -> None:
+        """Who sends requests as a replica has its certificate, too; a tool has any."""
+        await self.open("required")
+        await self.dial(self.credentials("s1r1", "required"))
+        await self.again(replica="admin", purpose="client")
+
+        why = await self.refused(self.again(replica="lb0", purpose="client"))
+        self.assertIn("its certificate is for s1r1", why)
 
     async def test_old_versions(self) -> None:
         """Neither a replica nor a console speaks TLS that can be broken."""
