@@ -24,5 +24,8 @@ BATCHED: Final = 6
 ROSTERS: Final = 6
 """From this one on the log says who the members of its group are."""
 
+IDLE: Final = 6
+"""From this one on sessions may end by idleness."""
+
 NEWEST: Final = BATCHED
 """What this release speaks at the newest; each file that it opens has this format."""
