@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from cartnet.replica.membership import Membership
     from cartnet.replica.peers import PeerEvents
     from cartnet.seams import Seams
+    from cartnet.wire.hello import Identity
 
 
 class Contacts:
@@ -51,6 +52,12 @@ class Contacts:
             or self._said.get(name)
             or self._logged.get(name, "")
         )
+
+    def has_namesake(self, identity: Identity) -> bool:
+        """Whether another file answers where the configuration has this replica."""
+        file = self.peers.file_of(identity.replica)
+        is_other = file not in (None, identity.file)
+        return is_other and identity.replica in self._configured
 
     def called(self, name: str, address: str = "") -> None:
         """A proven replica is heard from, which may have said where it is."""

@@ -152,7 +152,8 @@ class Meeting:
         :param name: who was dialled, None where it has dialled.
         """
         mine = self.identity()
-        if identity.founders or mine.founders:
+        is_namesake = name is None and self.contacts.has_namesake(identity)
+        if (identity.founders or mine.founders) and not is_namesake:
             # Files say by now who is who: an address only says where, and may change.
             identity = msgspec.structs.replace(identity, members=mine.members)
         differs = peer_mismatch(mine, identity, name)

@@ -104,6 +104,11 @@ class Peers:
             peer.end(Connection.abort)
             self._events.peer_lost(name)
 
+    def file_of(self, name: str) -> str | None:
+        """The file of the one that has answered, None without a connection."""
+        peer = self._peers.get(name)
+        return peer.connection.peer.file if peer and peer.connection else None
+
     def begin_anew(self) -> None:
         """Say hello to all again, also where a hello is under way."""
         for name, peer in list(self._peers.items()):

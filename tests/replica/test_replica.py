@@ -10,7 +10,10 @@ from cartnet.errors import Refused
 from cartnet.limits import DRAIN_SECONDS_MAX, HELLO_AGAIN_SECONDS, STOP_SECONDS_MAX
 from cartnet.replica.listener import Listener, Responder
 from cartnet.replica.peers import Peers
+from cartnet.roles import Replicas
 from cartnet.simulator.cluster import SMALL, SimulatedCluster
+from cartnet.topology.configuration import parse
+from cartnet.topology.placement import Plan
 from cartnet.wire.hello import Identity
 from tests.replica.listening import REQUEST_TIMEOUT
 
@@ -46,6 +49,25 @@ class ReplicaTests(SynchronousTestCase):
 
         self.assertEqual(replica.now(), before + 3_600)
         self.assertNotIn("has jumped", "".join(self.cluster.logs.lines))
+
+    def test_namesake(self) -> None:
+        """An empty replica whose address stands in a running member's place, in its own
+        configuration alone, disturbs nobody."""
+        cluster, address = self.cluster, "10.0.1.9:5005"
+        cluster.run_for(3)
+        mistaken = parse(PATIENT.replace("10.0.1.1:5005", address), "mistaken")
+        seams = cluster.world.host("namesake", address).seams
+        logs = cast("Any", cluster.logs)
+        namesake = Replicas(Plan(mistaken, ("s1r0",)), seams, logs).make("s1r0")
+        cluster.logs.lines.clear()
+
+        namesake.listen()
+        namesake.start()
+        cluster.run_for(2)
+
+        said = "".join(cluster.logs.lines)
+        self.assertEqual(said.count("lost the connection"), 0)
+        self.assertIn("s1r0 has other members of group s1 configured", said)
 
     def test_stop_waits_once(self) -> None:
         """What was drained in vain is not drained again: a stop keeps its time."""
