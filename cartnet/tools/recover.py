@@ -92,13 +92,20 @@ def run(
     try:
         with held(configuration, group, progress) as files:
             yield from _table(files)
-            chosen = _choose(files, wanted)
-            yield from _losses(group, files, chosen)
+            former = [one for one in _former(files) if one.path.name != wanted]
+            for file in former:
+                yield (
+                    f"{file.path.name} is left out unless --from names it: it knows"
+                    " none of the group's present files, as after a restore."
+                )
+            present = [file for file in files if file not in former]
+            chosen = _choose(present, wanted)
+            yield from _losses(group, present, chosen)
             if not agrees():
                 raise ToolError("nothing was changed")
             if chosen.place.exists():
                 yield f"{chosen.place} as it was is kept in {_keep(chosen.place)}"
-            _recover(group, files, chosen, now_ms)
+            _recover(group, present, chosen, now_ms)
     except (OSError, importlib.import_module(library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
     yield (
@@ -118,6 +125,12 @@ def _table(files: Sequence[Left]) -> Iterator[str]:
     for file in files:
         if file.unfit:
             yield f"{file.path.name}: {one_line(file.unfit, FINDING_CHARACTERS_MAX)}"
+
+
+def _former(files: Sequence[Left]) -> list[Left]:
+    """Set-aside files of an earlier founding, whose terms say nothing of their age."""
+    known = {id_ for one in files if one.path == one.place for id_ in one.founders}
+    return [one for one in files if known and one.founders and not known & one.founders]
 
 
 def _choose(files: Sequence[Left], wanted: str | None) -> Left:

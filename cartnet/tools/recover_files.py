@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
+from cartnet.storage import owner
 from cartnet.storage.lock import FileLock, Held
 from cartnet.storage.owner import StartError
 from cartnet.storage.recovering import latest_roster, take_over
@@ -32,6 +33,7 @@ class Left:
 
     :ivar unfit: why the group cannot go on from it; empty where it can.
     :ivar term: of its log's last entry, whose index is ``last``.
+    :ivar founders: the ids of the files that count for it.
     """
 
     replica: str
@@ -42,6 +44,7 @@ class Left:
     term: int = 0
     last: int = 0
     applied: int = 0
+    founders: frozenset[str] = frozenset()
 
     @property
     def place(self) -> Path:
@@ -107,6 +110,7 @@ def _look(left: Left, configuration: Configuration, progress: Progress) -> None:
             for file in files:
                 left.epoch, left.applied = file.epoch, file.applied_index
                 left.last, left.term = file.last
+                left.founders = frozenset(owner.founders(file.meta).values())
                 check_logs.check(files, report)
                 check_states.check(files, chapter, progress)
                 with chapter.reading("its log"), file.transaction():

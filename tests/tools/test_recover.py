@@ -14,7 +14,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
 from cartnet.consensus.messages import Roster, Upgrade
-from cartnet.storage import marks
+from cartnet.storage import marks, owner
 from cartnet.storage.journal import NULL_COMMAND
 from cartnet.storage.lock import FileLock
 from cartnet.storage.recovering import latest_roster
@@ -101,6 +101,20 @@ class ChoiceTests(FilesCase):
         (self.data / "s1r2.db").touch()
         self.assertIn("go on from s1r2.db.set-aside-1", self.recover())
         self.assertEqual(self.roster("s1r2").voters, ("s1r2",))
+
+    def test_set_aside_before_a_restore(self) -> None:
+        """Its log is no newer for being longer: it is taken only by its own name."""
+        aside = self.data / "s1r2.db.set-aside-1"
+        (self.data / "s1r2.db").rename(aside)
+        with closing(sqlite.connect(aside)) as connection, connection:
+            founders = {name: f"former {name}" for name in GROUP.names}
+            owner.save(connection.cursor(), "file_id", founders["s1r2"])
+            owner.save_founders(connection.cursor(), founders)
+        said = self.recover()
+        self.assertIn("go on from s1r1.db,", said)
+        self.assertIn(f"{aside.name} is left out", said)
+        self.assertNotIn("is newer", said)
+        self.assertIn(f"go on from {aside.name}", self.recover(aside.name))
 
     def test_second_recovery_wins(self) -> None:
         """Even where the clock has not gone on."""
