@@ -850,6 +850,9 @@ them: of longer lines there are fewer."""
 AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
 """Refusals that a port puts into the audit log, and as many acts of customers."""
 
+AUDIT_CANCELLATIONS_MAX: Final = 4_096
+"""Orders of which a port remembers that the audit log has their cancellation."""
+
 AUDIT_FILE_BYTES_MAX: Final = 64 * 1024 * 1024
 LOG_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
 LOG_FILES_KEPT: Final = 3

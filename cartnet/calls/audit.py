@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -11,7 +12,7 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.calls.throttle import RateLimit
 from cartnet.calls.tokens import hashed
 from cartnet.errors import OUTCOME_UNKNOWN, Refused
-from cartnet.limits import AUDIT_OTHERS_PER_MINUTE_MAX
+from cartnet.limits import AUDIT_CANCELLATIONS_MAX, AUDIT_OTHERS_PER_MINUTE_MAX
 from cartnet.observability.audit import Act
 from cartnet.shop.accounts import OPERATOR
 from cartnet.wire.definitions import STAFF_WRITES
@@ -65,6 +66,7 @@ class Audit:
             clock, count_max=AUDIT_OTHERS_PER_MINUTE_MAX, seconds=60, keys_max=2
         )
         self._left_out = 0
+        self._cancelled: OrderedDict[str, None] = OrderedDict()
 
     def around(
         self, methods: Mapping[str, Method], calls: Collection[str] = AUDITED
@@ -109,6 +111,8 @@ class Audit:
         call, who, args = asked.request.call, self._users.known(token), _shown(asked)
         is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and who is not None)
         of_staff = call not in _OF_CUSTOMERS or "user" in args or who == OPERATOR
+        if call == "cancel_order" and outcome == "ok":
+            of_staff = self._is_first_cancellation(args["order"])
         if not (is_done and of_staff):
             try:
                 self._rations.admit("done" if is_done else "refused")
@@ -123,6 +127,15 @@ class Audit:
         act = Act(who, address, call, outcome, args, session, self._left_out)
         self._left_out = 0
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
+
+    def _is_first_cancellation(self, order: str) -> bool:
+        """Later ones change nothing, and succeed for the order's customer too."""
+        if order in self._cancelled:
+            return False
+        self._cancelled[order] = None
+        if len(self._cancelled) > AUDIT_CANCELLATIONS_MAX:
+            self._cancelled.popitem(last=False)
+        return True
 
 
 def _shown(asked: Asked) -> dict[str, Any]:

@@ -68,3 +68,16 @@ class AuditTests(SynchronousTestCase):
         *refused, done = market.acts
         self.assertEqual(len(refused), AUDIT_OTHERS_PER_MINUTE_MAX)
         self.assertEqual((done.who, done.left_out), ("operator", 5))
+
+    def test_flood_of_cancellations(self) -> None:
+        """Cancelling an order again succeeds, as often as its customer likes."""
+        market = self.market
+        ada = market.log_in("s1", "ada")
+        order = market.order(ada)["id"]
+        market.ask("cancel_order", market.operator, order=order)
+        for _ in range(AUDIT_OTHERS_PER_MINUTE_MAX + 5):
+            market.ask("cancel_order", ada, order=order)
+        market.ask("cancel_order", market.operator, order=market.order(ada)["id"])
+
+        last = market.acts[-1]
+        self.assertEqual((last.who, last.left_out), ("operator", 5))
