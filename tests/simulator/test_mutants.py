@@ -182,7 +182,7 @@ PINNED = {
     "M86": pinned(7, "S4", **BUSY, log_kept=10_000),
     "M87": pinned(5, "S4", **BUSY),
     "M88": pinned(4, "L1", "wiped disk", **BUSY, log_kept=5),
-    "M89": pinned(1, "S4", "crash leader", **BUSY),
+    "M89": pinned(1, "S4 S1", "crash leader", **BUSY),
     "M90": pinned(1, "S4 R5", "crash", **BUSY),
     "M91": pinned(1, "R12 S4", **BUSY),
     "M92": pinned(1, "S7", **HANDLED),
