@@ -30,6 +30,7 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
     """
     outcome: list[T] = []
     failure: list[Exception] = []
+    started: list[Deferred[None]] = []
 
     async def main(reactor: Any) -> None:
         # It may be ignored: nohup does so.
@@ -40,10 +41,14 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
         except Exception as error:
             failure.append(error)
 
+    def start(reactor: Any) -> Deferred[None]:
+        started.append(Deferred.fromCoroutine(main(reactor)))
+        return started[0]
+
     handlers = {each: getsignal(each) for each in ENDINGS}
     try:
         with suppress(SystemExit):  # Its way to end.
-            react(lambda reactor: Deferred.fromCoroutine(main(reactor)))
+            react(start)
     finally:
         # Twisted leaves its own behind: what the tool still does could not be ended.
         for each, handler in handlers.items():
@@ -51,6 +56,8 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
     if failure:
         raise failure[0]
     if not outcome:
+        # Left to the collector it would be closed, and woken by its own tidying up.
+        started[0].cancel()
         raise KeyboardInterrupt
     return outcome[0]
 

@@ -19,6 +19,25 @@ os.kill(os.getpid(), signal.SIGINT)
 print("goes on")
 """
 
+MEANWHILE = """
+import os, signal
+from twisted.internet.defer import Deferred
+from cartnet.tools import reacting
+
+async def tool(reactor):
+    reactor.callLater(0, os.kill, os.getpid(), signal.SIGTERM)
+    reactor.answer = Deferred()
+    try:
+        await reactor.answer
+    finally:
+        print("tidies up")
+
+try:
+    reacting.run(tool)
+except KeyboardInterrupt:
+    print("interrupted")
+"""
+
 
 class ReactingTests(SynchronousTestCase):
     def test_interrupted_afterwards(self) -> None:
@@ -32,3 +51,10 @@ class ReactingTests(SynchronousTestCase):
 
         self.assertEqual(process.stdout, "done\n")
         self.assertIn("KeyboardInterrupt", process.stderr)
+
+    def test_interrupted_meanwhile(self) -> None:
+        """A tool tidies up there and then, not while Python ends."""
+        command = [sys.executable, "-c", MEANWHILE]
+        ran = subprocess.run(command, capture_output=True, text=True, check=False)
+
+        self.assertEqual((ran.stdout, ran.stderr), ("tidies up\ninterrupted\n", ""))
