@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from cartnet.consensus.quorum import majority
 from cartnet.tools import check_logs, check_orders, check_shop, check_states
 from cartnet.tools.check_files import (
     ReplicaFile,
@@ -14,12 +15,14 @@ from cartnet.tools.check_files import (
     opened,
     voters,
 )
-from cartnet.tools.check_report import Progress, Report, count
+from cartnet.tools.check_report import Chapter, Progress, Report, count
 from cartnet.tools.check_shop import Settled
 from cartnet.tools.files import nothing_in
+from cartnet.topology.address import split
 
 if TYPE_CHECKING:
     from cartnet.topology.configuration import Configuration
+    from cartnet.topology.groups import Group, Topology
 
 
 def run(configuration: Configuration, progress: Progress) -> Report:
@@ -43,8 +46,44 @@ def run(configuration: Configuration, progress: Progress) -> Report:
             + (f"; missing: {', '.join(missing)}" if missing else "")
         )
         report["files"].looked_at = count(len(files), "file")
+        for group in configuration.topology.groups:
+            gone = {*empty, *_gone(configuration.topology, group, paths)}
+            _check_majority(group, files, gone, report["S1"])
         _check(configuration, files, report, progress)
     return report
+
+
+def _gone(topology: Topology, group: Group, here: Collection[str]) -> Iterator[str]:
+    """Members without a file, though all of their host's other groups' are here."""
+    others = [one for each in topology.groups if each != group for one in each.members]
+    for member in group.members:
+        host, _ = split(member.address)
+        beside = {one.name for one in others if split(one.address)[0] == host}
+        if member.name not in here and beside and beside.issubset(here):
+            yield member.name
+
+
+def _check_majority(
+    group: Group, files: list[ReplicaFile], gone: set[str], chapter: Chapter
+) -> None:
+    """Too few files are wrong where the rest is known to be lost, not elsewhere."""
+    members = current([one for one in files if one.group == group], Chapter())
+    if members and not any(file.last[0] for file in members):
+        return  # It has promised nothing yet.
+    names = voters(members) if members else group.names
+    counting = {file.replica for file in counted(members)}
+    new = {file.replica for file in members} - counting
+    lost = [name for name in names if name in gone | new]
+    if len(names) - len(lost) < majority(len(names)):
+        chapter.wrong.append(
+            f"{group.name} has lost its majority: the files of {', '.join(lost)} are"
+            " gone or new; see `Repairing a stopped group` in docs/operations.md"
+        )
+    elif len(counting) < majority(len(names)):
+        chapter.notes.append(
+            f"{group.name}: no majority of its files is here; unless the others are"
+            " elsewhere, it cannot serve and may have lost writes"
+        )
 
 
 def _check(
@@ -69,9 +108,9 @@ def _check(
         compared += check_states.check(members, report["S4"], progress)
         state, index = check_states.settled(members, report["S4"])
         end = max((file.last[1], file.last[0]) for file in members)[1]
-        majority = len(counted(members)) > len(voters(members)) // 2
+        enough = len(counted(members)) >= majority(len(voters(members)))
         settled[group.name] = Settled(
-            group.name, state.cursor, index, majority and index >= end
+            group.name, state.cursor, index, enough and index >= end
         )
     if files:
         logs = f"{count(len(files), 'log')}"

@@ -10,7 +10,8 @@ files are copied to a temporary folder first (TMPDIR says where), and never chan
 Files that are missing are named, and what only they could show is not judged.
 
   files  every file can be read, says of itself what was written, and is its replica's
-  S1     what is committed is in the logs of a majority
+  S1     what is committed is in the logs of a majority, and no majority is lost: files
+         are new, or missing where all those of their host's other groups are here
   S2     no log is ahead of its replica's term
   S3     checksums are right, no entry is missing, equal terms mean equal entries
   S4     tables have the digest that was kept, and equal indexes equal digests; files

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from itertools import cycle
 from pathlib import Path
 from typing import Any
 
@@ -23,11 +24,12 @@ from tests.storage.doubles import InlineDisk
 HASH = "$argon2id$hash"
 
 
-def topology() -> Topology:
-    """Two shards; three replicas of every group."""
+def topology(hosts: int = 1) -> Topology:
+    """Two shards; three replicas of every group, on the hosts in turn."""
+    host = cycle(range(1, hosts + 1))
 
     def group(name: str, kind: Any, port: int) -> Group:
-        addresses = tuple(f"127.0.0.1:{port + at}" for at in range(3))
+        addresses = tuple(f"127.0.0.{next(host)}:{port + at}" for at in range(3))
         return group_of_addresses(name, kind, addresses)
 
     return Topology(

@@ -16,7 +16,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.consensus.messages import HardState
 from cartnet.limits import CHECK_FINDINGS_SHOWN_MAX
 from cartnet.shop import commands, inventory_commands
-from cartnet.storage import journal
+from cartnet.storage import journal, owner
 from cartnet.storage.lock import FileLock
 from cartnet.tools.check import run
 from cartnet.tools.check_report import Report
@@ -149,7 +149,8 @@ class HealthyTests(CheckCase):
         self.assert_wrong("S4", "it0", "differ from what was applied", alone=False)
 
     def test_any_subset(self) -> None:
-        """With any files missing nothing is taken for wrong, and they are named."""
+        """Files that may be on other hosts are named, and not taken for wrong."""
+        apart = topology(hosts=len(list(names())))
         for missing in [
             ("s1r0",),
             ("it0", "it1"),
@@ -163,11 +164,27 @@ class HealthyTests(CheckCase):
             kept = {name: (self.data / f"{name}.db").read_bytes() for name in missing}
             for name in missing:
                 (self.data / f"{name}.db").unlink()
-            report = self.check()
+            report = run(Configuration(apart, data=self.data), lambda step: None)
             self.assertEqual(self.wrong(report), {}, missing)
             self.assertIn(f"missing: {', '.join(missing)}", next(report.lines()))
             for name, content in kept.items():
                 (self.data / f"{name}.db").write_bytes(content)
+
+    def test_one_hosts_files(self) -> None:
+        for path in self.data.glob("*[12].db"):
+            path.unlink()
+        for hosts in (1, 3):
+            report = run(Configuration(topology(hosts), data=self.data), lambda _: None)
+            self.assertTrue(report.clean)
+            self.assertIn("lb: no majority of its files", report["S1"].notes[0])
+
+    def test_lost_majority(self) -> None:
+        """One file is gone, and one is not the one that counts."""
+        (self.data / "s1r1.db").unlink()
+        self.assertTrue(self.check().clean)
+        with contextlib.closing(sqlite.connect(self.data / "s1r2.db")) as file, file:
+            owner.save(file.cursor(), "file_id", "new")
+        self.assert_wrong("S1", "s1 has lost its majority", "s1r1, s1r2")
 
     def test_empty_file(self) -> None:
         """A file that its replica has not begun with is as good as missing."""
@@ -491,7 +508,7 @@ class DamageTests(CheckCase):
                 (self.data / f"{lost}.db").unlink()
             self.edit(damaged[0], damage)
             wrong = self.wrong(self.check())
-            self.assertEqual(list(wrong), ["S4"])
+            self.assertEqual(list(wrong), ["S1", "S4"] if lost == "s2r1" else ["S4"])
             self.assertEqual(
                 [line.partition(";")[0] for line in wrong["S4"]],
                 [
