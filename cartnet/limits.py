@@ -161,7 +161,10 @@ REVISIONS_BEHIND_MAX: Final = 500_000_000
 """Whoever knows the inventory at a revision that is older gets it whole."""
 
 ENTRIES_LOST_MAX: Final = 2 * REVISIONS_BEHIND_MAX
-"""So many entries a group may have written between a backup and its restore."""
+"""So many entries a group may have written that a restore or recovery loses."""
+
+ORDERS_A_DAY_MAX: Final = 100_000
+"""So many may have been placed and lost, each day."""
 
 STAFF_MAX: Final = 100
 """People whom the operator gives rights; one more is ``too_large``."""

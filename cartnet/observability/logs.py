@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import stat
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import closing, suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
@@ -37,6 +37,7 @@ from cartnet.limits import (
     LOG_MESSAGE_CHARACTERS_MAX,
     LOG_TRACEBACK_CHARACTERS_MAX,
 )
+from cartnet.observability.audit import Act
 from cartnet.observability.log_file import LogFile, tail
 
 PROCESS: Final = "cartnet"
@@ -122,6 +123,19 @@ class FileObserver:
         replica = event.get("cartnet_replica", self._replica)
         term = event.get("cartnet_term", self._term() if self._term else None)
         self._file.write(format_line(event, replica, term))
+
+
+def audit(folder: Path, act: Act, at: float) -> None:
+    """Add one line to the audit log, for a process that keeps no logs.
+
+    :param at: in Unix seconds.
+    :raises OSError: if it cannot be written.
+    """
+    folder.mkdir(mode=stat.S_IRWXU, parents=True, exist_ok=True)
+    with closing(LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)) as file:
+        file.write(act.line(_time({"log_time": at}), "tool"))
+        if file.lost_count:
+            raise OSError("the disk refuses it")
 
 
 class Logs:

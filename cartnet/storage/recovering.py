@@ -6,26 +6,24 @@ import json
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-import msgspec
-
 from cartnet import versions
 from cartnet.consensus.messages import (
     Admission,
-    Entry,
     HardState,
     Roster,
     group_command,
 )
 from cartnet.consensus.rosters import rosters_in
-from cartnet.limits import RECOVERY_TERMS
+from cartnet.limits import ENTRIES_LOST_MAX, RECOVERY_TERMS
 from cartnet.shop import group
 from cartnet.shop.tables import Tables
-from cartnet.storage import journal, owner
+from cartnet.storage import applying, digest, journal, owner, schema
 from cartnet.storage.owner import StartError
 from cartnet.topology.groups import places_of
 
 if TYPE_CHECKING:
     from cartnet.seams import Cursor
+    from cartnet.shop.machine import Machine
 
 
 def rosters(cursor: Cursor) -> tuple[Roster, ...]:
@@ -47,51 +45,58 @@ def latest_roster(cursor: Cursor) -> Roster:
 
 def take_over(
     cursor: Cursor,
+    machine: Machine,
     now_ms: int,
     members: Mapping[str, str] | None = None,
     places: int = 0,
+    last: int = 0,
 ) -> Roster:
-    """Commit a file's whole log, and make its replica the only voter of a new epoch.
+    """Apply a file's whole log, and make its replica the only voter of a new epoch.
 
-    The other members become learners. The caller holds a transaction, and syncs it.
+    The other members become learners. The log goes on behind a gap, as after a
+    snapshot: orders are named by indexes, and others remember those that are lost. The
+    caller holds a transaction, and syncs it.
 
     :param now_ms: Unix time: of two recoveries the later has the greater epoch.
-    :param members: addresses by name, and
-    :param places: how many names were given, as far as other files or the
+    :param members: addresses by name,
+    :param places: how many names were given, and
+    :param last: the highest index that was used, as far as other files or the
         configuration know more than this file.
     :raises StartError: the group cannot go on from this file.
     """
     meta, state = owner.read(cursor), journal.state(cursor)
     name, latest = meta["replica"], latest_roster(cursor)
+    if not journal.last(cursor)[0]:
+        raise StartError(f"the file of {name} is new, and holds nothing yet")
     if group.version(Tables(cursor)) < versions.ROSTERS:
         raise StartError(
             f"the tables of {name} are older than version {versions.ROSTERS}: see"
             " `Repairing a stopped group` in docs/operations.md"
         )
-    if name not in latest.members or not _counts(cursor, meta):
+    tables, founders = Tables(cursor), owner.founders(meta)
+    for entry in list(journal.unapplied(cursor)):
+        applying.apply(tables, entry.index, bytes(entry.command), machine)
+        if isinstance(command := group_command(bytes(entry.command)), Admission):
+            founders[command.admit] = command.file
+    tables.flush()
+    if name not in latest.members or founders.get(name) != meta["file_id"]:
         raise StartError(
             f"the file of {name} does not count in its group: take another member's"
         )
     everybody = {**latest.members, **(members or {})}
-    index, term = journal.last(cursor)[0] + 1, state.hard_state.term + RECOVERY_TERMS
+    index = max(last, journal.last(cursor)[0]) + ENTRIES_LOST_MAX
+    term = state.hard_state.term + RECOVERY_TERMS
     roster = Roster(
         everybody,
         tuple(each for each in everybody if each != name),
         max(latest.places, places, places_of(everybody)),
         index,
     )
-    entry = Entry(index, term, msgspec.Raw(msgspec.json.encode(roster)))
-    journal.append(cursor, [entry], state.commit_index)
-    journal.save(cursor, journal.State(HardState(term), index, state.applied_index))
+    digest.save(cursor, tables)
+    schema.keep(cursor)
+    journal.replace(cursor, index, term)
+    journal.save(cursor, journal.State(HardState(term), index, index))
+    owner.save_founders(cursor, founders)
+    owner.save_roster(cursor, roster)
     owner.save_epoch(cursor, max(owner.epoch(meta) + 1, now_ms))
     return roster
-
-
-def _counts(cursor: Cursor, meta: dict[str, str]) -> bool:
-    """Whether the file is its replica's admitted one, once its whole log is applied."""
-    founders = owner.founders(meta)
-    for entry in journal.unapplied(cursor):
-        command = group_command(bytes(entry.command))
-        if isinstance(command, Admission):
-            founders[command.admit] = command.file
-    return founders.get(meta["replica"]) == meta["file_id"]

@@ -24,6 +24,8 @@ Read in this order::
     backup_file.py    that file
     recover.py    a group without a majority goes on from one file
     recover_files.py  what each of its files knows
+    losses.py     what a restore or a recovery has lost, and others remember
+    auditing.py   their lines in the audit log, and a backup's
     copying.py    a whole shop from files into a database, or back
     copy_reading.py   a group's tables, out of its files
     copy_checking.py  whether copies of all groups are a shop

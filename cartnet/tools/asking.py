@@ -195,8 +195,8 @@ def operator_password(given: Path | None, configuration: Configuration) -> str:
         hint = ""
         if given is None and isinstance(error, FileNotFoundError):
             hint = (
-                " a cluster writes it when it starts: is the cluster running, and is"
-                " this its configuration?"
+                " a new shop writes it at its first start, on one host, and no backup"
+                " has it: cartnet ctl reset-operator-password makes a new one;"
             )
         raise ToolError(
             f"the operator's password: {path}: {reason};{hint}"

@@ -8,9 +8,12 @@ they disagree about is settled when the backup is restored, as after a crash.
 from __future__ import annotations
 
 from contextlib import closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
 import msgspec
+from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import deferLater
 
 from cartnet import versions
@@ -21,15 +24,15 @@ from cartnet.replica.copies import Copy, Taken
 from cartnet.roles import group_clients
 from cartnet.shop.layout import LAYOUTS
 from cartnet.shop.machine import machine_for
-from cartnet.tools import reacting
+from cartnet.tools import copy_reading, reacting
 from cartnet.tools.backup_file import Rows, Writer, written
 from cartnet.tools.check_report import count
 from cartnet.tools.failure import ToolError
+from cartnet.tools.files import present
 from cartnet.topology.book import Book
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
+    from collections.abc import Iterable, Iterator
     from typing import Any
 
     from cartnet.client.group import GroupClient
@@ -58,21 +61,33 @@ _PART = msgspec.json.Decoder(_Part)
 
 
 def run(
-    configuration: Configuration, path: Path, progress: Progress, *, credentials: bool
+    configuration: Configuration,
+    path: Path,
+    progress: Progress,
+    warn: Progress,
+    *,
+    credentials: bool,
+    files: bool = False,
 ) -> str:
-    """Write a backup of a running shop; say how much it has.
+    """Write a backup of a shop; say how much it has.
 
+    :param warn: is told of a group that has to be waited for.
+    :param files: read the data folder, and ask no replica.
     :param credentials: keep passwords' hashes and programs' tokens.
     :raises ToolError: there is none.
     """
     topology = configuration.topology
     with written(path) as archive:
         writer = Writer(archive, credentials=credentials)
-        if configuration.engine is not None:
+        if files:
+            made_at = _copy_files(configuration, writer, progress)
+        elif configuration.engine is not None:
             made_at = _copy_database(configuration.engine, topology, writer)
         else:
             made_at = reacting.run(
-                lambda reactor: _copy_cluster(reactor, configuration, writer, progress)
+                lambda reactor: _copy_cluster(
+                    reactor, configuration, writer, progress, warn
+                )
             )
         for picture in _pictures(configuration.picture_folder):
             writer.write_picture(picture)
@@ -100,7 +115,11 @@ def in_order(topology: Topology) -> tuple[Group, ...]:
 
 
 async def _copy_cluster(
-    reactor: Any, configuration: Configuration, writer: Writer, progress: Progress
+    reactor: Any,
+    configuration: Configuration,
+    writer: Writer,
+    progress: Progress,
+    warn: Progress,
 ) -> int:
     book = Book(configuration.topology)
     seams = reacting.seams_among(configuration, reactor, book)
@@ -108,8 +127,13 @@ async def _copy_cluster(
     finding = Finding(book, clients, seams.clock)
     finding.start()
     try:
+        if not await _anybody_answers(clients.values()):
+            raise ToolError(
+                f"no replica of {configuration.source} answers: is the cluster running,"
+                " with this secret? --data DIR backs up the files of a stopped one"
+            )
         for group in in_order(configuration.topology):
-            await _copy_group(seams, clients[group.name], group, writer, progress)
+            await _copy_group(seams, clients[group.name], group, writer, progress, warn)
     finally:
         finding.stop()
         for client in clients.values():
@@ -117,13 +141,29 @@ async def _copy_cluster(
     return int(seams.wall())
 
 
+async def _anybody_answers(clients: Iterable[GroupClient]) -> bool:
+    asked = [
+        Deferred.fromCoroutine(client.call_member(name, "heartbeat"))
+        for client in clients
+        for name in client.group.names
+    ]
+    first = await DeferredList(asked, fireOnOneCallback=True, consumeErrors=True)
+    return isinstance(first, tuple)  # Else it is the list of all failures.
+
+
 async def _copy_group(
-    seams: Seams, client: GroupClient, group: Group, writer: Writer, progress: Progress
+    seams: Seams,
+    client: GroupClient,
+    group: Group,
+    writer: Writer,
+    progress: Progress,
+    warn: Progress,
 ) -> None:
     """Have the group's leader copy its tables; where it is followed by another, that
     one begins anew."""
     copy = seams.token_bytes(32).hex()
     until = seams.clock.seconds() + TRYING_SECONDS_MAX
+    warned = False
     while True:
         progress(f"copying {group.name}")
         try:
@@ -144,6 +184,12 @@ async def _copy_group(
                 raise ToolError(
                     f"{group.name} cannot be copied: {refused.message}"
                 ) from None
+            if not warned:
+                warned = True
+                warn(
+                    f"waiting for {group.name}, {TRYING_SECONDS_MAX:.0f} s at most:"
+                    f" {refused.message}"
+                )
             await deferLater(seams.clock, LOOK_SECONDS)
             continue
         writer.end(group, taken.index, taken.version, taken.digest)
@@ -159,7 +205,7 @@ async def _take(seams: Seams, client: GroupClient, copy: str) -> Taken:
         await deferLater(seams.clock, LOOK_SECONDS)
 
 
-# --- A database ----------------------------------------------------------------------
+# --- A database, or files ------------------------------------------------------------
 
 
 def _copy_database(target: str, topology: Topology, writer: Writer) -> int:
@@ -169,12 +215,31 @@ def _copy_database(target: str, topology: Topology, writer: Writer) -> int:
 
     with shop_in(target, topology) as database:
         for group in in_order(topology):
-            tables = database.group(group.name)
-            for table in tables_of(group):
-                for some in _some_at_once(tables, table):
-                    writer.write([(table.name, some)], group.kind)
-            writer.end(group, tables.index, versions.NEWEST)
+            _write(database.group(group.name), group, writer)
         return database.now()
+
+
+def _copy_files(
+    configuration: Configuration, writer: Writer, progress: Progress
+) -> int:
+    """Read a majority of each group's files; they are as old as their last command."""
+    found, times = present(configuration), set()
+    for group in in_order(configuration.topology):
+        with TemporaryDirectory(prefix="cartnet-backup-") as folder:
+            path, index = copy_reading.read(
+                configuration, group, found, Path(folder), progress
+            )
+            with copy_reading.tables_in(path, group, index) as tables:
+                _write(tables, group, writer)
+                times |= tables.column("SELECT log_time - ahead FROM machine")
+    return max(times)
+
+
+def _write(tables: Any, group: Group, writer: Writer) -> None:
+    for table in tables_of(group):
+        for some in _some_at_once(tables, table):
+            writer.write([(table.name, some)], group.kind)
+    writer.end(group, tables.index, versions.NEWEST)
 
 
 def tables_of(group: Group) -> Iterator[Table]:

@@ -7,22 +7,24 @@ log has all that was acknowledged before the first was copied.
 from __future__ import annotations
 
 import importlib
-from contextlib import closing
+from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING
 
+from cartnet import versions
 from cartnet.consensus.quorum import majority
 from cartnet.shop.layout import create
 from cartnet.shop.machine import machine_for
-from cartnet.storage import digest
+from cartnet.storage import applying, digest
 from cartnet.storage.database import library
 from cartnet.tools.check_files import counted, current, opened, voters
 from cartnet.tools.check_report import Chapter
 from cartnet.tools.check_states import settled
+from cartnet.tools.copy_group import GroupCopy
 from cartnet.tools.databases import connected
 from cartnet.tools.failure import ToolError
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
     from pathlib import Path
 
     from cartnet.tools.check_files import ReplicaFile
@@ -71,6 +73,19 @@ def read(
         if name != state.replica:
             copy.unlink()
     return copies[state.replica], index
+
+
+@contextmanager
+def tables_in(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
+    """Open the copy of a file, with tables as this release has them."""
+    dbapi = importlib.import_module(library()[0])
+    with closing(dbapi.connect(path, isolation_level=None)) as connection:
+        cursor = connection.cursor()
+        cursor.execute("BEGIN")
+        copy = GroupCopy(group, cursor, index)
+        applying.upgrade(copy.objects, versions.NEWEST)
+        copy.objects.flush()
+        yield copy
 
 
 def _copy(path: Path, copy: Path) -> None:

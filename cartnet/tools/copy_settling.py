@@ -42,7 +42,7 @@ def settle(shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms) -> N
 
     :param terms: what orders are sold on that are not decided yet.
     """
-    ids = {_id(shard): shard for shard in shards}
+    ids = {id_of(shard): shard for shard in shards}
     for shard_id, shard in ids.items():
         _undo_later(inventory, shard_id, shard.index)
     for shard_id, shard in ids.items():
@@ -61,13 +61,19 @@ def settle(shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms) -> N
 
 def _undo_later(inventory: GroupCopy, shard_id: str, index: int) -> None:
     """Undo what was taken for a shard's orders behind an index."""
-    objects = inventory.objects
     later = "group_id = ? AND order_index > ?"
-    for taking in objects.select(Taking, later, shard_id, index):
-        inventory.apply(TakeBack(shard_id, taking.order_index))
-        objects.remove(taking)
-    for returned in objects.select(Return, later, shard_id, index):
-        objects.remove(returned)
+    for taking in inventory.objects.select(Taking, later, shard_id, index):
+        undo(inventory, taking)
+
+
+def undo(inventory: GroupCopy, taking: Taking) -> None:
+    """Put back what was taken, unless it is back, and forget the order."""
+    order = taking.group_id, taking.order_index
+    inventory.apply(TakeBack(*order))
+    returned = inventory.objects.get(Return, *order)
+    assert returned is not None, "it has been taken back"
+    inventory.objects.remove(returned)
+    inventory.objects.remove(taking)
 
 
 def _check_out(
@@ -143,7 +149,7 @@ def count_on(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
         order, event = max(order, last.log_index), max(event, last.events)
         shard.objects.put(replace(last, log_index=order, events=event))
         shard.objects.flush()
-        shard_id = _id(shard)
+        shard_id = id_of(shard)
         known = objects.get(FinishedOrders, shard_id) or FinishedOrders(shard_id, 0)
         (placed,) = inventory.column(
             "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
@@ -157,7 +163,7 @@ def count_on(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
     objects.flush()
 
 
-def _id(shard: GroupCopy) -> str:
+def id_of(shard: GroupCopy) -> str:
     known = group_id(shard.objects)
     assert known is not None, "it has formed"
     return known

@@ -13,12 +13,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final, Protocol
 
-from cartnet import versions
 from cartnet.limits import AHEAD_SECONDS_MIN
 from cartnet.postgresql import bulk
 from cartnet.shop import group as groups
 from cartnet.shop.state import OrderCounts
-from cartnet.storage import applying, digest
+from cartnet.storage import digest
 from cartnet.storage.database import library
 from cartnet.storage.lock import Held, kept_still
 from cartnet.tools import copy_making, copy_reading
@@ -35,7 +34,7 @@ if TYPE_CHECKING:
     from cartnet.shop.layout import Row, Table
     from cartnet.tools.check_report import Progress
     from cartnet.topology.configuration import Configuration
-    from cartnet.topology.groups import Group, Topology
+    from cartnet.topology.groups import Topology
 
 ROWS_BETWEEN_TELLING: Final = 50_000
 
@@ -66,7 +65,9 @@ def into_database(configuration: Configuration, target: str, progress: Progress)
             path, index = copy_reading.read(
                 configuration, group, found, Path(folder), progress
             )
-            copies[group.name] = stack.enter_context(_opened(path, group, index))
+            copies[group.name] = stack.enter_context(
+                copy_reading.tables_in(path, group, index)
+            )
         check_groups(copies, topology)
         progress("settling orders")
         shards = [copies[shard.name] for shard in topology.shards]
@@ -208,19 +209,6 @@ def _require_shop(database: bulk.Database, topology: Topology) -> None:
             f"the database has no {' and no '.join(missing)}: is it the shop's, and are"
             " the groups of the configuration those of the shop?"
         )
-
-
-@contextmanager
-def _opened(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
-    """Open the copy of a file, with tables as this release has them."""
-    dbapi = importlib.import_module(library()[0])
-    with closing(dbapi.connect(path, isolation_level=None)) as connection:
-        cursor = connection.cursor()
-        cursor.execute("BEGIN")
-        copy = GroupCopy(group, cursor, index)
-        applying.upgrade(copy.objects, versions.NEWEST)
-        copy.objects.flush()
-        yield copy
 
 
 # --- On the way ----------------------------------------------------------------------

@@ -43,7 +43,8 @@ where it has arrived. If a copy fails, or is interrupted, run it again.
 BACKUP_DESCRIPTION = """\
 Write users, carts, orders, items and what else the shop has into one file, while it
 goes on. Nobody's session is kept, and without --with-credentials no password either:
-after a restore everybody needs a new one then.
+after a restore everybody needs a new one then. With --data it reads the files of a
+stopped shop instead: a majority of each group's have to be in that folder.
 """
 
 RESTORE_DESCRIPTION = """\
@@ -155,7 +156,7 @@ def _parser() -> argparse.ArgumentParser:
 
     tool = tools.add_parser(
         "backup",
-        parents=[common],
+        parents=[common, data],
         help="one file with all of a running shop",
         description=BACKUP_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -359,6 +360,11 @@ def _progress(step: str) -> None:
             sys.stderr.flush()
 
 
+def _warn(line: str) -> None:
+    _progress("")
+    sys.stderr.write(f"cartnet: {line}\n")
+
+
 def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
     try:
         from cartnet.tools import copying
@@ -403,13 +409,22 @@ def _check_live(
 
 def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import backing_up
+    from cartnet.tools.auditing import audited
 
     path: Path = parsed.file
     credentials: bool = parsed.with_credentials
     try:
-        written = backing_up.run(
-            configuration, path, _progress, credentials=credentials
-        )
+        with audited(
+            configuration.logs, _warn, "backup", file=str(path), credentials=credentials
+        ):
+            written = backing_up.run(
+                configuration,
+                path,
+                _progress,
+                _warn,
+                credentials=credentials,
+                files=parsed.data is not None,
+            )
     finally:
         _progress("")
     sys.stdout.write(f"{path}: {written}\n")
@@ -423,15 +438,17 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import restoring
+    from cartnet.tools.auditing import audited
 
     try:
-        restored = restoring.restore(
-            configuration,
-            parsed.file,
-            _progress,
-            os.urandom,  # noqa: TID251 (nobody is outside of this)
-            int(time.time()),
-        )
+        with audited(configuration.logs, _warn, "restore", file=str(parsed.file)):
+            restored = restoring.restore(
+                configuration,
+                parsed.file,
+                _progress,
+                os.urandom,  # noqa: TID251 (nobody is outside of this)
+                int(time.time()),
+            )
     finally:
         _progress("")
     sys.stdout.write(f"restored: {restored}\n")
@@ -440,21 +457,30 @@ def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import recover
-
-    group = recover.stopped_group(configuration, parsed.group)
+    from cartnet.tools.auditing import audited
 
     def agrees() -> bool:
         if parsed.yes:
             return True
-        sys.stdout.write(f"To go ahead, type {group.name}: ")
+        sys.stdout.write(f"To go ahead, type {parsed.group}: ")
         sys.stdout.flush()
-        return sys.stdin.readline().strip() == group.name
+        return bool(sys.stdin.readline().strip() == parsed.group)
 
     now_ms = int(1000 * time.time())
-    for line in recover.run(
-        configuration, group, parsed.source, agrees, _progress, now_ms
+    with audited(
+        configuration.logs, _warn, "recover", group=parsed.group, source=parsed.source
     ):
-        sys.stdout.write(f"{line}\n")
+        group = recover.stopped_group(configuration, parsed.group)
+        for line in recover.run(
+            configuration,
+            group,
+            parsed.source,
+            agrees,
+            _progress,
+            os.urandom,  # noqa: TID251 (nobody is outside of this)
+            now_ms,
+        ):
+            sys.stdout.write(f"{line}\n")
     return 0
 
 

@@ -15,14 +15,17 @@ from cartnet.consensus.quorum import majority
 from cartnet.errors import Refused
 from cartnet.replica.status import Status
 from cartnet.roles import group_clients
-from cartnet.storage import marks, owner
+from cartnet.shop.machine import machine_for
+from cartnet.storage import digest, journal, marks, owner
 from cartnet.storage.database import library
 from cartnet.storage.folders import sync_folder
 from cartnet.storage.recovering import take_over
 from cartnet.tools import reacting
 from cartnet.tools.check_files import PARTS, copy_database
 from cartnet.tools.check_report import FINDING_CHARACTERS_MAX
+from cartnet.tools.copy_group import GroupCopy
 from cartnet.tools.failure import ToolError
+from cartnet.tools.losses import go_on
 from cartnet.tools.recover_files import Left, held
 from cartnet.topology.book import Book
 from cartnet.topology.groups import place_of
@@ -82,6 +85,7 @@ def run(
     wanted: str | None,
     agrees: Callable[[], bool],
     progress: Progress,
+    token_bytes: Callable[[int], bytes],
     now_ms: int,
 ) -> Iterator[str]:
     """Say what the files know and what would be lost, ask, and do it; line by line.
@@ -105,13 +109,18 @@ def run(
                 raise ToolError("nothing was changed")
             if chosen.place.exists():
                 yield f"{chosen.place} as it was is kept in {_keep(chosen.place)}"
-            _recover(group, present, chosen, now_ms)
+            _recover(group, present, chosen, token_bytes, now_ms)
     except (OSError, importlib.import_module(library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
     yield (
         f"recovered: start {chosen.replica} with {chosen.place}, then the others that"
         " are left; take those that are gone for good out with cartnet ctl"
         " remove-replica"
+    )
+    yield (
+        "But first run cartnet check on the files of all groups: it names the orders"
+        " and users that only one group knows now. Settle those before the shop opens:"
+        " see `Settling what was lost` in docs/members.md"
     )
 
 
@@ -139,9 +148,13 @@ def _choose(files: Sequence[Left], wanted: str | None) -> Left:
         raise ToolError(f"--from {wanted}: expected one of these files, or its replica")
     fit = [file for file in named if not file.unfit]
     if not fit:
+        advice = (
+            "restore a backup, or see `Repairing a stopped group` in docs/operations.md"
+            if all(file.unfit for file in files)
+            else "name a sound file, or leave --from out"
+        )
         raise ToolError(
-            f"the group cannot go on from {wanted or 'any of these'}: restore a backup,"
-            " or see `Repairing a stopped group` in docs/operations.md"
+            f"the group cannot go on from {wanted or 'any of these'}: {advice}"
         )
     return max(fit, key=lambda file: (file.age, file.path == file.place))
 
@@ -193,7 +206,13 @@ def _members(
     return members, max(group.places, *(each.places for each in rosters))
 
 
-def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> None:
+def _recover(
+    group: Group,
+    files: Sequence[Left],
+    chosen: Left,
+    token_bytes: Callable[[int], bytes],
+    now_ms: int,
+) -> None:
     place = chosen.place
     if chosen.path != place:
         for part in (*PARTS, "-shm"):
@@ -207,6 +226,16 @@ def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> 
         cursor = connection.cursor()
         cursor.execute("PRAGMA synchronous = FULL")
         cursor.execute("BEGIN IMMEDIATE")
-        take_over(cursor, max(now_ms, former + 1), *_members(group, files, chosen))
+        take_over(
+            cursor,
+            machine_for(group.kind),
+            max(now_ms, former + 1),
+            *_members(group, files, chosen),
+            max(file.last for file in files),
+        )
+        if group.kind == "inventory":
+            inventory = GroupCopy(group, cursor, journal.last(cursor)[0])
+            go_on(inventory, token_bytes, now_ms // 1000)
+            digest.save(cursor, inventory.objects)
         cursor.execute("COMMIT")
         marks.write(place, owner.epoch(owner.read(cursor)))

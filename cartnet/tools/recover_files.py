@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
+from cartnet.shop.machine import machine_for
 from cartnet.storage import owner
 from cartnet.storage.lock import FileLock, Held
 from cartnet.storage.owner import StartError
@@ -116,7 +117,7 @@ def _look(left: Left, configuration: Configuration, progress: Progress) -> None:
                 with chapter.reading("its log"), file.transaction():
                     left.roster = latest_roster(file.cursor)
                     try:
-                        take_over(file.cursor, 0)
+                        take_over(file.cursor, machine_for(file.group.kind), 0)
                     except StartError as error:
                         chapter.wrong.append(str(error))
     wrong = [line for each in report.chapters.values() for line in each.wrong]

@@ -12,16 +12,13 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
-from msgspec.structs import replace
-
 from cartnet import versions
 from cartnet.limits import ENTRIES_LOST_MAX
 from cartnet.shop import group as groups
 from cartnet.shop import leaving
-from cartnet.shop.state import Account, Item, OrderCounts
-from cartnet.shop.state import Group as OneGroup
+from cartnet.shop.state import Account
 from cartnet.storage import applying, digest
-from cartnet.tools import copy_making
+from cartnet.tools import copy_making, losses
 from cartnet.tools.backup_file import opened
 from cartnet.tools.copy_checking import check_groups, check_stock, summary
 from cartnet.tools.copy_settling import count_on, settle
@@ -37,10 +34,13 @@ if TYPE_CHECKING:
     from cartnet.topology.configuration import Configuration
     from cartnet.topology.groups import Group
 
-ORDERS_A_DAY_MAX: Final = 100_000
-"""So many may have been placed and lost, since the backup."""
+NO_SESSIONS: Final = """
+Everybody is logged out. Guests cannot log in, so they no longer see their orders; the
+staff does."""
 
-DAY_SECONDS: Final = 24 * 3600
+CREDENTIALS: Final = """
+The operator's password is as it was, but its file is in no backup: put that back into
+the data folder, or run cartnet ctl reset-operator-password."""
 
 NO_CREDENTIALS: Final = """
 Passwords are not in this backup: every customer has to ask for a new one, programs need
@@ -70,7 +70,7 @@ def restore(
                 TemporaryDirectory(prefix="cartnet-restore-") as empty,
                 _restored(
                     backup, configuration, Path(empty), progress, token_bytes, now
-                ) as (_, copies),
+                ) as (_, copies, mended),
             ):
                 done = summary(copies, configuration.topology)
                 send(copies, configuration.topology, configuration.engine, progress)
@@ -82,13 +82,16 @@ def restore(
                 folder = Path(data)
                 with _restored(
                     backup, configuration, folder, progress, token_bytes, now
-                ) as (made, copies):
+                ) as (made, copies, mended):
                     done = summary(copies, configuration.topology)
                 copy_making.put_in_place(
                     made, folder, configuration, token_bytes, progress
                 )
         _put_pictures(backup, configuration.picture_folder)
-        return done + ("" if backup.contents.credentials else NO_CREDENTIALS)
+        said = "\n".join([done, *mended]) + NO_SESSIONS
+        if not backup.contents.credentials:
+            return said + NO_CREDENTIALS
+        return said + (CREDENTIALS if configuration.operator_password is None else "")
 
 
 def _put_pictures(backup: Backup, folder: Path) -> None:
@@ -117,8 +120,11 @@ def _restored(
     progress: Progress,
     token_bytes: Callable[[int], bytes],
     now: int,
-) -> Iterator[tuple[dict[Group, Path], dict[str, GroupCopy]]]:
-    """Make a file of each group in a folder; they are whole in the end."""
+) -> Iterator[tuple[dict[Group, Path], dict[str, GroupCopy], list[str]]]:
+    """Make a file of each group in a folder; they are whole in the end.
+
+    The lines name the orders that only one group knew.
+    """
     topology = configuration.topology
     parts = {each.name: each for each in backup.contents.groups}
     made = {group: folder / f"{group.name}.made" for group in topology.groups}
@@ -136,6 +142,8 @@ def _restored(
         progress("settling orders")
         shards = [copies[shard.name] for shard in topology.shards]
         inventory = copies[topology.inventory.name]
+        losses.mend_homes(shards, copies[topology.balancers.name])
+        mended = losses.mend_orders(shards, inventory)
         count_on(shards, inventory)
         settle(shards, inventory, configuration.shop.terms)
         for shard in shards:
@@ -143,12 +151,11 @@ def _restored(
                 leaving.left(shard.objects, guest.username)
         for copy in copies.values():
             copy.index += ENTRIES_LOST_MAX
-        days = max(now - backup.contents.made_at, 0) // DAY_SECONDS
-        _go_on(inventory, token_bytes, days)
+        losses.go_on(inventory, token_bytes, now, backup.contents.made_at)
         for copy in copies.values():
             copy.objects.flush()
         check_stock(inventory)
-        yield made, copies
+        yield made, copies, mended
 
 
 def _fill(copy: GroupCopy, backup: Backup, part: GroupPart) -> None:
@@ -163,23 +170,3 @@ def _fill(copy: GroupCopy, backup: Backup, part: GroupPart) -> None:
     copy.index = part.index
     digest.replace(copy.objects, part.digest)
     applying.upgrade(copy.objects, versions.NEWEST)
-
-
-def _go_on(
-    inventory: GroupCopy, token_bytes: Callable[[int], bytes], days: int
-) -> None:
-    """Give the feed of orders a new name, leave numbers out, and have whoever knows the
-    items of a lost time learn all of them.
-
-    :param days: that have passed since the backup.
-    """
-    objects = inventory.objects
-    group = objects.get(OneGroup, 1)
-    counts = objects.get(OrderCounts, 1)
-    assert group is not None, "it is there from the start"
-    objects.put(replace(group, group_id=token_bytes(8).hex()))
-    if counts is not None and counts.numbers:
-        gap = max(1_000, counts.numbers, days * ORDERS_A_DAY_MAX)
-        objects.put(replace(counts, numbers=counts.numbers + gap))
-    for item in objects.select(Item, "TRUE"):
-        objects.put(replace(item, revision=inventory.index))

@@ -10,6 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.consensus.raft import Raft
 from cartnet.errors import Refused
+from cartnet.shop.machine import machine_for
 from cartnet.simulator.checks.verdict import Checks
 from cartnet.simulator.cluster import SimulatedCluster
 from cartnet.simulator.options import draw
@@ -227,7 +228,7 @@ class RecoveryTests(Group):
     """The checkers know one history, which a recovery leaves: they stay away."""
 
     def recover(self, name: str, now_ms: int = 1_000) -> None:
-        take_over(self.cluster.plain_cursor(name), now_ms)
+        take_over(self.cluster.plain_cursor(name), machine_for("inventory"), now_ms)
         self.cluster.start(name)
 
     def epochs(self, *names: str) -> set[int]:

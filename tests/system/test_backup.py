@@ -39,6 +39,8 @@ class BackupTests(SynchronousTestCase):
             daily = cluster.folder / "daily"
             eventually(lambda: list(daily.glob("cartnet-*.backup")), "one by itself")
             cluster.stop()
+            self.assertIn('"what": "backup", "outcome": "ok"', cluster.logs())
+            self.assertIn("is the cluster running", cluster.tool("backup", "no").stderr)
 
         with running(Path(self.mktemp()), LATER) as restored:
             done = restored.tool("restore", str(file.resolve()))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import json
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -15,6 +16,7 @@ from tests.tools.balancers import Balancer, Shop
 INI = """
 [cluster]
 data = {data}
+logs = {data}/logs
 [balancer]
 replicas = {balancer}
 [shard:s1]
@@ -103,15 +105,32 @@ class MainTests(SynchronousTestCase):
         self.assertIn("--report and --history are to be two files", text)
         self.assertEqual(kept.read_text(), "as it was")
 
+    def test_audit(self) -> None:
+        """Also what fails has a line; where there can be none, that is said."""
+        file, log = str(self.folder / "shop.backup"), self.folder / "logs" / "audit.log"
+        self.run_tool("backup", "--data", str(self.folder), file)
+        self.run_tool("restore", file)
+        self.run_tool("recover", "s9")
+        acts = map(json.loads, log.read_text().splitlines())
+        self.assertEqual(
+            [(act["what"], act["outcome"]) for act in acts],
+            [("backup", "failed"), ("restore", "failed"), ("recover", "failed")],
+        )
+        log.unlink()
+        log.mkdir()
+        self.assertRegex(
+            self.run_tool("restore", file)[2], "no line in.*\n.*cannot read"
+        )
+
     def test_no_password(self) -> None:
         """Where no cluster has ever started, it is said when there is a password."""
         status, out, err = self.run_tool("check", "--live")
         self.assertEqual((status, out), (2, ""))
         self.assertEqual(err.count("\n"), 1)
-        self.assertIn("a cluster writes it when it starts: is the cluster running", err)
+        self.assertIn("no backup has it: cartnet ctl reset-operator-password", err)
         gone = str(self.folder / "gone")
         _, _, err = self.run_tool("check", "--live", "--password-file", gone)
-        self.assertNotIn("a cluster writes it", err)
+        self.assertNotIn("reset-operator-password", err)
 
     def test_bad_configuration(self) -> None:
         """A configuration that cannot be used is one line on standard error."""

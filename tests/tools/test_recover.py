@@ -14,14 +14,16 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
 from cartnet.consensus.messages import Roster, Upgrade
+from cartnet.shop.machine import machine_for
 from cartnet.storage import marks, owner
 from cartnet.storage.journal import NULL_COMMAND
 from cartnet.storage.lock import FileLock
 from cartnet.storage.recovering import latest_roster
+from cartnet.storage.storage import Storage
 from cartnet.tools import check, recover
 from cartnet.tools.failure import ToolError
 from cartnet.topology.configuration import Configuration
-from tests.storage.doubles import sqlite
+from tests.storage.doubles import InlineDisk, sqlite
 from tests.test_readme import TOP
 from tests.tools.cluster_files import GroupFiles, done, topology
 
@@ -53,7 +55,13 @@ class FilesCase(SynchronousTestCase):
 
     def recover(self, wanted: str | None = None, agrees: bool = True) -> str:
         lines = recover.run(
-            self.configuration, GROUP, wanted, lambda: agrees, lambda _: None, NOW_MS
+            self.configuration,
+            GROUP,
+            wanted,
+            lambda: agrees,
+            lambda _: None,
+            bytes,
+            NOW_MS,
         )
         return "\n".join(lines)
 
@@ -95,6 +103,17 @@ class ChoiceTests(FilesCase):
         self.assertIn("s1r2.db is newer, up to entry 5", said)
         self.assertIn("What only s1r0, s1r2 held is lost", said)
         self.assertEqual(self.roster("s1r1").voters, ("s1r1",))
+
+    def test_new_file(self) -> None:
+        path = self.data / "s1r0.db"
+        path.unlink()
+        mine = owner.Owner.of("demo", GROUP, "s1r0")
+        new = Storage(path, InlineDisk(), machine_for("shard"), mine, bytes)
+        done(new.open())
+        done(new.close())
+        with self.assertRaisesRegex(ToolError, "s1r0: name a sound file"):
+            self.recover("s1r0")
+        self.assertIn("the file of s1r0 is new", self.recover())
 
     def test_set_aside(self) -> None:
         (self.data / "s1r2.db").rename(self.data / "s1r2.db.set-aside-1")

@@ -92,7 +92,10 @@ class RestoringTests(SynchronousTestCase):
 
         said = self.restore()
 
-        self.assertEqual(said, "3 users, 3 items, 7 orders")
+        self.assertRegex(
+            said, "^3 users, 3 items, 7 orders\nEverybody .* Guests cannot"
+        )
+        self.assertIn("reset-operator-password", said)
         report = check.run(self.there, lambda step: None)
         self.assertTrue(report.clean, "\n".join(report.lines()))
         self.assertIn("7 orders placed and 0 pending", "\n".join(report.lines()))
