@@ -8,6 +8,7 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from cartnet.limits import ENTRIES_LOST_MAX
 from cartnet.shop.group import group_id
 from cartnet.shop.tables import Tables
 from cartnet.tools.check_report import Chapter, count
@@ -165,7 +166,8 @@ def _check_places(inventory: Settled, chapter: Chapter) -> None:
     for place, group, event, number in inventory.rows(
         "SELECT place, group_id, event, count FROM places ORDER BY place"
     ):
-        if place - number != last or event - number < events.get(group, 0):
+        skipped = (place - number - last) % ENTRIES_LOST_MAX  # But for recoveries'.
+        if skipped or event - number < events.get(group, 0):
             chapter.wrong.append(
                 f"{inventory.name}: the feed goes on at place {place - number + 1} with"
                 f" event {event - number + 1} of {group}, not at {last + 1} with event"

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.limits import ORDERS_A_DAY_MAX
+from cartnet.limits import ENTRIES_LOST_MAX, ORDERS_A_DAY_MAX
 from cartnet.shop import catalogue, directory
 from cartnet.shop.commands import AssignShard
 from cartnet.shop.leaving import is_guest
@@ -20,6 +20,7 @@ from cartnet.shop.state import (
     Item,
     Order,
     OrderCounts,
+    Receiver,
     Return,
     Taking,
     TakingLine,
@@ -28,31 +29,45 @@ from cartnet.tools.copy_settling import id_of, undo
 from cartnet.wire.usernames import home_name
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Iterable
 
     from cartnet.tools.copy_group import GroupCopy
 
 DAY_SECONDS: Final = 24 * 3600
 
 
-def go_on(
-    inventory: GroupCopy,
-    token_bytes: Callable[[int], bytes],
-    now: int,
-    since: int | None = None,
-) -> None:
-    """Give the feed of orders a new name, leave numbers out, and have whoever knows the
-    items of a lost time learn all of them.
+def rename_feed(inventory: GroupCopy, name: str) -> None:
+    """Have no cursor of the feed of orders hold any more."""
+    inventory.objects.put(replace(_group(inventory), group_id=name))
+
+
+def skip_places(inventory: GroupCopy) -> None:
+    """Have whoever has read lost places of the feed go on with the next that is given.
+
+    A recovery cannot rename the feed: the name is the group's id, and members with
+    another would be turned away, not fenced.
+    """
+    objects = inventory.objects
+    counts = objects.get(OrderCounts, 1) or OrderCounts()
+    behind = counts.places + ENTRIES_LOST_MAX
+    objects.put(replace(counts, places=behind))
+    for receiver in objects.select(Receiver, "place = ?", counts.places):
+        objects.put(replace(receiver, place=behind))
+
+
+def _group(inventory: GroupCopy) -> Group:
+    group = inventory.objects.get(Group, 1)
+    assert group is not None, "it is there from the start"
+    return group
+
+
+def go_on(inventory: GroupCopy, now: int, since: int | None = None) -> None:
+    """Leave numbers out, and have whoever knows the items of a lost time learn all.
 
     :param since: when that time began, in Unix seconds; by default at the last command.
     """
     objects = inventory.objects
-    group = objects.get(Group, 1)
-    assert group is not None, "it is there from the start"
-    if group.group_id is None:
-        return  # It gets a name, and its first items, from its next leader.
-    objects.put(replace(group, group_id=token_bytes(8).hex()))
-    days = (now - (since or group.log_time)) // DAY_SECONDS
+    days = (now - (since or _group(inventory).log_time or now)) // DAY_SECONDS
     counts = objects.get(OrderCounts, 1) or OrderCounts()
     gap = max(1_000, counts.numbers, days * ORDERS_A_DAY_MAX)
     objects.put(replace(counts, numbers=counts.numbers + gap))

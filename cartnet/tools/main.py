@@ -472,13 +472,7 @@ def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
     ):
         group = recover.stopped_group(configuration, parsed.group)
         for line in recover.run(
-            configuration,
-            group,
-            parsed.source,
-            agrees,
-            _progress,
-            os.urandom,  # noqa: TID251 (nobody is outside of this)
-            now_ms,
+            configuration, group, parsed.source, agrees, _progress, now_ms
         ):
             sys.stdout.write(f"{line}\n")
     return 0

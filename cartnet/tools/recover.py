@@ -25,7 +25,7 @@ from cartnet.tools.check_files import PARTS, copy_database
 from cartnet.tools.check_report import FINDING_CHARACTERS_MAX
 from cartnet.tools.copy_group import GroupCopy
 from cartnet.tools.failure import ToolError
-from cartnet.tools.losses import go_on
+from cartnet.tools.losses import go_on, skip_places
 from cartnet.tools.recover_files import Left, held
 from cartnet.topology.book import Book
 from cartnet.topology.groups import place_of
@@ -85,7 +85,6 @@ def run(
     wanted: str | None,
     agrees: Callable[[], bool],
     progress: Progress,
-    token_bytes: Callable[[int], bytes],
     now_ms: int,
 ) -> Iterator[str]:
     """Say what the files know and what would be lost, ask, and do it; line by line.
@@ -109,7 +108,7 @@ def run(
                 raise ToolError("nothing was changed")
             if chosen.place.exists():
                 yield f"{chosen.place} as it was is kept in {_keep(chosen.place)}"
-            _recover(group, present, chosen, token_bytes, now_ms)
+            _recover(group, present, chosen, now_ms)
     except (OSError, importlib.import_module(library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
     yield (
@@ -206,13 +205,7 @@ def _members(
     return members, max(group.places, *(each.places for each in rosters))
 
 
-def _recover(
-    group: Group,
-    files: Sequence[Left],
-    chosen: Left,
-    token_bytes: Callable[[int], bytes],
-    now_ms: int,
-) -> None:
+def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> None:
     place = chosen.place
     if chosen.path != place:
         for part in (*PARTS, "-shm"):
@@ -235,7 +228,8 @@ def _recover(
         )
         if group.kind == "inventory":
             inventory = GroupCopy(group, cursor, journal.last(cursor)[0])
-            go_on(inventory, token_bytes, now_ms // 1000)
+            skip_places(inventory)
+            go_on(inventory, now_ms // 1000)
             digest.save(cursor, inventory.objects)
         cursor.execute("COMMIT")
         marks.write(place, owner.epoch(owner.read(cursor)))

@@ -151,7 +151,8 @@ def _restored(
                 leaving.left(shard.objects, guest.username)
         for copy in copies.values():
             copy.index += ENTRIES_LOST_MAX
-        losses.go_on(inventory, token_bytes, now, backup.contents.made_at)
+        losses.rename_feed(inventory, token_bytes(8).hex())
+        losses.go_on(inventory, now, backup.contents.made_at)
         for copy in copies.values():
             copy.objects.flush()
         check_stock(inventory)

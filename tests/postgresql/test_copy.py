@@ -52,16 +52,17 @@ def test_backup(shop: MovingShop, tmp_path: Path) -> None:
     database = replace(shop.here, engine=shop.engine)
     file = tmp_path / "shop.backup"
 
-    backing_up.run(database, file, print, credentials=True)
+    backing_up.run(database, file, print, print, credentials=True)
     made = restoring.restore(shop.back, file, print, os.urandom, 2_000_000)
     shop.sql("DROP SCHEMA lb, s1, s2, it CASCADE")
     again = restoring.restore(database, file, print, os.urandom, 2_000_000)
 
-    assert made == again == "3 users, 3 items, 7 orders"
+    assert made == again
+    assert made.startswith("3 users, 3 items, 7 orders\n")
     report = check.run(shop.back, print)
     assert report.clean, "\n".join(report.lines())
     shop.back = replace(shop.back, data=tmp_path / "third")
-    assert shop.copy_back() == made
+    assert shop.copy_back() == made.splitlines()[0]
 
 
 def test_there_and_back(shop: MovingShop) -> None:

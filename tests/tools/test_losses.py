@@ -42,9 +42,7 @@ class LossTests(SynchronousTestCase):
         group = topology().group_of(name)
         for other in {*group.names} - {name}:
             (self.shop.data / f"{other}.db").unlink()
-        said = recover.run(
-            self.shop, group, None, lambda: True, quiet, os.urandom, 1000 * NOW
-        )
+        said = recover.run(self.shop, group, None, lambda: True, quiet, 1000 * NOW)
         self.assertIn("run cartnet check", list(said)[-1])
 
     def settle(self, finding: str) -> str:
@@ -94,9 +92,9 @@ class LossTests(SynchronousTestCase):
         self.recover("it0")
 
         self.assertEqual(self.value("it0", "SELECT numbers FROM order_counts"), 1_000)
-        self.assertNotEqual(
-            self.value("it0", "SELECT group_id FROM machine"), "id-of-it"
-        )
+        self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
+        # Former members are fenced only by a group of their own id.
+        self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")
         said = self.settle("was not taken")
         self.assertRegex(said, f"{cancelled} .* is cancelled")
         self.assertRegex(said, f"{stands} .* stands.*2 x D too few; 1 x A too few")

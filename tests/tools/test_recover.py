@@ -60,7 +60,6 @@ class FilesCase(SynchronousTestCase):
             wanted,
             lambda: agrees,
             lambda _: None,
-            bytes,
             NOW_MS,
         )
         return "\n".join(lines)
