@@ -2,6 +2,7 @@
 
 Read in this order::
 
+    asked.py             a request as the method of its call gets it
     answering.py         what all kinds have in common: dispatch, deadlines, sessions
     duties.py            what a group's leader sees to: the group's id, right dates
     shard.py             a shard: accounts, sessions, carts, orders

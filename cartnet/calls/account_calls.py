@@ -32,7 +32,8 @@ from cartnet.wire.usernames import is_plain, skeleton
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from cartnet.calls.answering import Answering, Asked, Method
+    from cartnet.calls.answering import Answering
+    from cartnet.calls.asked import Asked, Method
     from cartnet.calls.logins import Logins
     from cartnet.seams import Seams
     from cartnet.shop import answers

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
     from cartnet.calls.homes import Located
     from cartnet.calls.rights import Rights
     from cartnet.calls.routing import Routing

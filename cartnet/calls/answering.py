@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
+from cartnet.calls.asked import Asked, Method
 from cartnet.calls.audit import AUDITED, Audit
 from cartnet.calls.idleness import Idleness
 from cartnet.calls.tokens import hashed
@@ -34,20 +35,6 @@ if TYPE_CHECKING:
     from cartnet.wire.requests import Request
 
 T = TypeVar("T")
-
-Method: TypeAlias = "Callable[[Asked], Awaitable[object]]"
-
-
-class Asked(msgspec.Struct):
-    """One request in hand, its arguments decoded.
-
-    :ivar deadline: when it is to be answered, by the injected clock.
-    """
-
-    request: Request
-    caller: Caller
-    args: Any
-    deadline: float
 
 
 class Answering:

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.calls.answering import Asked, Method
+    from cartnet.calls.asked import Asked, Method
     from cartnet.calls.users import Users
 
 _BY_NAME: Final = frozenset(

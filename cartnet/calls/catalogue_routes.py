@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
     from cartnet.calls.catalogue import Catalogue
     from cartnet.calls.rights import Rights
     from cartnet.calls.routing import Routing

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 
 from cartnet import versions
-from cartnet.calls.answering import Answering, Asked
+from cartnet.calls.answering import Answering
+from cartnet.calls.asked import Asked
 from cartnet.calls.duties import Duties
 from cartnet.checkout.waiting import within
 from cartnet.errors import Refused

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.checkout.coordinator import InventoryClient
+    from cartnet.client.port import Client
     from cartnet.seams import Seams
     from cartnet.shop.store import Store
     from cartnet.shop.tables import Tables
@@ -40,7 +40,7 @@ class EventReports:
     def __init__(
         self,
         store: Store,
-        inventory: InventoryClient,
+        inventory: Client,
         seams: Seams,
         request_timeout: float,
         logger: Logger,

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.calls.answering import Asked, Method
+    from cartnet.calls.asked import Asked, Method
     from cartnet.shop.store import Store
 
 

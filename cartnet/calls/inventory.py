@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, TypeVar
 
 from cartnet import versions
 from cartnet.calls.account_calls import OwnAccount
-from cartnet.calls.answering import Answering, Asked
+from cartnet.calls.answering import Answering
+from cartnet.calls.asked import Asked
 from cartnet.calls.duties import Duties
 from cartnet.calls.item_calls import ItemCalls, once_formed
 from cartnet.calls.logins import Logins

@@ -22,7 +22,8 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.calls.answering import Answering, Asked, Method
+    from cartnet.calls.answering import Answering
+    from cartnet.calls.asked import Asked, Method
     from cartnet.seams import Seams
     from cartnet.shop.answers import DescribedItem
     from cartnet.shop.commands import Command

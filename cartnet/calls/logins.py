@@ -20,7 +20,8 @@ from cartnet.shop.group import FORMING, time_at
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
-    from cartnet.calls.answering import Answering, Asked
+    from cartnet.calls.answering import Answering
+    from cartnet.calls.asked import Asked
     from cartnet.calls.passwords import Passwords
     from cartnet.shop.state import Account
 

@@ -18,7 +18,8 @@ from cartnet.wire.definitions import writes_via
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from cartnet.calls.answering import Answering, Asked, Method
+    from cartnet.calls.answering import Answering
+    from cartnet.calls.asked import Asked, Method
     from cartnet.checkout.coordinator import Coordinator
     from cartnet.shop.answers import Orders
     from cartnet.shop.tables import Tables

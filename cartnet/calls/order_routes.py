@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
     from cartnet.calls.rights import Rights
     from cartnet.calls.routing import Routing
     from cartnet.calls.shard_ids import ShardIds

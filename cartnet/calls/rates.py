@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.calls.answering import Asked, Method
+    from cartnet.calls.asked import Asked, Method
     from cartnet.calls.rights import Rights
     from cartnet.calls.users import Users
     from cartnet.topology.shop import PerMinute, Shop

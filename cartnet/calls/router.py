@@ -10,7 +10,7 @@ from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet import versions
 from cartnet.calls.account_routes import AccountRoutes
-from cartnet.calls.answering import Asked, Method
+from cartnet.calls.asked import Asked, Method
 from cartnet.calls.audit import Audit
 from cartnet.calls.catalogue_routes import CatalogueRoutes
 from cartnet.calls.order_feed import OrderFeed

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.defer import Deferred
 
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
     from cartnet.client.port import Client
     from cartnet.seams import Seams
     from cartnet.topology.groups import Topology

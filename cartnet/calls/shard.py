@@ -10,7 +10,8 @@ from twisted.internet.defer import Deferred
 
 from cartnet import versions
 from cartnet.calls.account_calls import AccountCalls, MailLink
-from cartnet.calls.answering import Answering, Asked
+from cartnet.calls.answering import Answering
+from cartnet.calls.asked import Asked
 from cartnet.calls.cart_feed import CartFeed
 from cartnet.calls.duties import Duties
 from cartnet.calls.event_reports import EventReports
@@ -47,8 +48,8 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.calls.passwords import Passwords
-    from cartnet.checkout.coordinator import InventoryClient
     from cartnet.checkout.saga import Outcome
+    from cartnet.client.port import Client
     from cartnet.replica.ports import Caller
     from cartnet.seams import Seams
     from cartnet.shop.answers import Answer
@@ -75,7 +76,7 @@ class ShardCalls:
         self,
         store: Store,
         seams: Seams,
-        inventory: InventoryClient,
+        inventory: Client,
         passwords: Passwords,
         request_timeout: float,
         logger: Logger,

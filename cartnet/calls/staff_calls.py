@@ -11,7 +11,8 @@ from cartnet.shop.group import time_at
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from cartnet.calls.answering import Answering, Asked, Method
+    from cartnet.calls.answering import Answering
+    from cartnet.calls.asked import Asked, Method
     from cartnet.shop.tables import Tables
 
 

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
     from cartnet.calls.account_routes import AccountRoutes
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
     from cartnet.calls.rights import Rights
     from cartnet.calls.routing import Routing
     from cartnet.seams import Seams

@@ -14,7 +14,7 @@ from cartnet.limits import SESSIONS_REMEMBERED_MAX
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
 
 
 class Users:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Protocol, assert_never
+from typing import TYPE_CHECKING, Final, assert_never
 
 import msgspec
 from twisted.internet.defer import (
@@ -38,27 +38,10 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.client.port import Client
     from cartnet.shop.store import Store
     from cartnet.shop.tables import Tables
     from cartnet.topology.shop import Terms
-
-
-class InventoryClient(Protocol):
-    """As much of the inventory's client as checkouts use."""
-
-    def call(
-        self,
-        call: str,
-        args: dict[str, Any],
-        *,
-        resend: bool,
-        deadline: float | None = None,
-    ) -> Deferred[msgspec.Raw]:
-        """Ask the inventory's leader, whoever that is, until ``deadline`` (clock).
-
-        ``resend``: doing it twice is as good as once. Fails with
-        :class:`~cartnet.errors.Refused`.
-        """
 
 
 class DeposedError(Exception):
@@ -127,7 +110,7 @@ class Coordinator:
     def __init__(
         self,
         store: Store,
-        inventory: InventoryClient,
+        inventory: Client,
         clock: IReactorTime,
         random: Random,
         request_timeout: float,

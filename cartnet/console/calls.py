@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast
 from twisted.internet.defer import Deferred, DeferredLock
 from twisted.python.failure import Failure
 
-from cartnet.calls.answering import Asked
+from cartnet.calls.asked import Asked
 from cartnet.calls.audit import Audit
 from cartnet.calls.guarded import Guarded
 from cartnet.checkout.waiting import within

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.calls.answering import Asked
+    from cartnet.calls.asked import Asked
     from cartnet.calls.catalogue import Catalogue
     from cartnet.calls.router import Router
     from cartnet.client.port import Client, Following

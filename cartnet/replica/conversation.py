@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
+from twisted.internet import protocol
 from twisted.internet.interfaces import (
     IHalfCloseableProtocol,
     IPushProducer,
     ITCPTransport,
 )
-from twisted.internet.protocol import Protocol
 from twisted.python.failure import Failure
 from typing_extensions import override
 from zope.interface import implementer
@@ -35,10 +35,10 @@ from cartnet.limits import (
     WATCHES_PER_CONNECTION_MAX,
     WATCHES_PER_TRUSTED_CONNECTION_MAX,
 )
-from cartnet.replica.serving import Bounds, Serving
+from cartnet.replica.serving import Bounds, Service, Serving
 from cartnet.topology.address import is_loopback
 from cartnet.transport.certified import TLS_FIRST_BYTE, is_replicas, names_in
-from cartnet.transport.writing import Outlet
+from cartnet.transport.writing import Outbox, Outlet
 from cartnet.wire.framing import LineSplitter, LineTooLong, is_http, is_text
 from cartnet.wire.hello import (
     Handshake,
@@ -51,7 +51,8 @@ from cartnet.wire.messages import BadMessage, decode_message
 from cartnet.wire.replies import encode_error
 
 if TYPE_CHECKING:
-    from cartnet.replica.listener import Listener
+    from cartnet.replica.gate import Gate
+    from cartnet.replica.ports import Responder
     from cartnet.seams import Edge
     from cartnet.wire.hello import Identity
 
@@ -64,8 +65,26 @@ _TOO_LONG: Final = b"\n"
 """Stands behind the last good line where the next was too long; no line is it."""
 
 
+class Acceptor(Service, Protocol):
+    """Who has accepted a connection: what all conversations of one port share."""
+
+    responder: Responder
+    gate: Gate
+    outbox: Outbox
+    edge: Edge | None
+    token_bytes: Callable[[int], bytes]
+
+    def peer_proven(self, conversation: Conversation, identity: Identity) -> None: ...
+
+    def unfinished(self, host: str, more: int) -> None: ...
+
+    def refused(self, who: str, reason: str) -> None: ...
+
+    def left(self, conversation: Conversation) -> None: ...
+
+
 @implementer(IPushProducer, IHalfCloseableProtocol)
-class Conversation(Protocol):
+class Conversation(protocol.Protocol):
     """Lines in, answers out, in any order.
 
     :ivar trusted: the other side has proved that it knows the cluster's secret.
@@ -76,7 +95,7 @@ class Conversation(Protocol):
         those alone. The replica's gate is no obstacle to them.
     """
 
-    def __init__(self, listener: Listener, address: str) -> None:
+    def __init__(self, listener: Acceptor, address: str) -> None:
         self.trusted = False
         self.address = address
         self.peer: str | None = None

@@ -7,7 +7,7 @@ begins a handshake, anything else is a client's request.
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.protocol import Factory
@@ -40,35 +40,10 @@ if TYPE_CHECKING:
     )
     from twisted.logger import Logger
 
-    from cartnet.consensus.messages import PeerMessage
-    from cartnet.replica.ports import Caller
+    from cartnet.replica.ports import Caller, Responder
     from cartnet.seams import Network, Seams
     from cartnet.wire.hello import Identity
     from cartnet.wire.requests import Request
-
-
-class Responder(Protocol):
-    """What a listener asks of its replica."""
-
-    @property
-    def secrets(self) -> tuple[bytes, ...]: ...
-
-    def identity(self) -> Identity:
-        """What this replica says of itself, now."""
-
-    def unwelcome(self, identity: Identity) -> str | None:
-        """Why whoever says to be ``identity`` must not come in, None if it may.
-
-        :raises cartnet.wire.hello.NotYet: it is to call again.
-        """
-
-    def peer_connected(self, identity: Identity) -> None:
-        """A member has dialled this replica and proved itself."""
-
-    def peer_message(self, sender: str, message: PeerMessage) -> None: ...
-
-    def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; raises or fails with :class:`cartnet.errors.Refused`."""
 
 
 def take_port(

@@ -12,7 +12,9 @@ from typing import TYPE_CHECKING, Protocol
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
+    from cartnet.consensus.messages import PeerMessage
     from cartnet.errors import Refused
+    from cartnet.wire.hello import Identity
     from cartnet.wire.requests import Request
 
 
@@ -79,3 +81,27 @@ class Calls(Protocol):
 
     def stop(self) -> None:
         """The replica ends: release what was taken; nothing may be called after."""
+
+
+class Responder(Protocol):
+    """What a listener asks of its replica."""
+
+    @property
+    def secrets(self) -> tuple[bytes, ...]: ...
+
+    def identity(self) -> Identity:
+        """What this replica says of itself, now."""
+
+    def unwelcome(self, identity: Identity) -> str | None:
+        """Why whoever says to be ``identity`` must not come in, None if it may.
+
+        :raises cartnet.wire.hello.NotYet: it is to call again.
+        """
+
+    def peer_connected(self, identity: Identity) -> None:
+        """A member has dialled this replica and proved itself."""
+
+    def peer_message(self, sender: str, message: PeerMessage) -> None: ...
+
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        """Do one request; raises or fails with :class:`cartnet.errors.Refused`."""

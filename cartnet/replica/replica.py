@@ -428,7 +428,7 @@ class Replica:
         self._end()
         self.failed.callback(reason)
 
-    # --- what the listener asks (listener.Responder) ---------------------------------
+    # --- what the listener asks (ports.Responder) ------------------------------------
 
     @property
     def secrets(self) -> tuple[bytes, ...]:

@@ -7,7 +7,8 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.calls.answering import Answering, Asked
+from cartnet.calls.answering import Answering
+from cartnet.calls.asked import Asked
 from cartnet.errors import Refused
 from cartnet.shop.commands import CloseSession
 from cartnet.wire.requests import Request

@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.logger import LogEvent
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.calls.answering import Asked
+from cartnet.calls.asked import Asked
 from cartnet.console.calls import ConsoleCalls
 from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.console.operators import Operators

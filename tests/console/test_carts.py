@@ -7,7 +7,7 @@ from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.calls.answering import Asked
+from cartnet.calls.asked import Asked
 from cartnet.console.carts import Carts
 from cartnet.errors import Refused
 from cartnet.replica.ports import Subscription, Watching

@@ -8,8 +8,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.consensus.messages import Heartbeat, PeerMessage
 from cartnet.errors import Refused
 from cartnet.limits import DRAIN_SECONDS_MAX, HELLO_AGAIN_SECONDS, STOP_SECONDS_MAX
-from cartnet.replica.listener import Listener, Responder
+from cartnet.replica.listener import Listener
 from cartnet.replica.peers import Peers
+from cartnet.replica.ports import Responder
 from cartnet.roles import Replicas
 from cartnet.simulator.cluster import SMALL, SimulatedCluster
 from cartnet.topology.configuration import parse
