@@ -5,9 +5,9 @@ Read in this order::
     world.py      hosts whose whole outside comes from one seed
     process.py    one life of a process: awake, asleep, gone
     clock.py      time that moves from event to event
-    network.py    links, delays, cuts, and who listens
-    endpoints.py  how a simulated host connects and listens
+    network.py    links, delays, cuts
     transport.py  one end of a stream, as Twisted's protocols see it
+    endpoints.py  who listens, and how a simulated host connects
     disk.py       real SQLite in memory, simulated durations, power cuts
     release.py    another release, loaded beside this one
     cluster.py    every replica of a configuration, each on a host of its own

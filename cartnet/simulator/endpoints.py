@@ -1,4 +1,4 @@
-"""How a simulated host connects and listens (:class:`cartnet.seams.Network`)."""
+"""A simulated network: who listens, how hosts connect, and every connection."""
 
 # ruff: noqa: N802, N803 - the names are those of Twisted's interfaces.
 
@@ -21,11 +21,82 @@ from twisted.python.failure import Failure
 from zope.interface import implementer
 
 from cartnet import limits
+from cartnet.simulator.network import Link, Links
 from cartnet.simulator.transport import Transport
 from cartnet.topology.address import split
 
 if TYPE_CHECKING:
-    from cartnet.simulator.network import SimulatedNetwork
+    from random import Random
+
+    from cartnet.simulator.clock import SimulatedClock
+
+
+class SimulatedNetwork(Links):
+    """The hosts' links, ports and connections; one object a simulated world."""
+
+    def __init__(
+        self,
+        clock: SimulatedClock,
+        random: Random,
+        trace: Callable[[str, str, bytes], None],
+        new_link: Callable[[], Link] = Link,
+    ) -> None:
+        super().__init__(clock, random, trace, new_link)
+        self._homes: dict[str, str] = {}
+        self._ips: dict[str, str] = {}
+        self._ports: dict[str, SimulatedPort] = {}
+        self.living: dict[Transport, None] = {}
+        self._ephemeral_port = 40_000
+
+    def place(self, host: str, address: str) -> None:
+        """Say where ``address`` is, so that links to it exist while nobody listens."""
+        self._homes[address] = host
+        self._ips.setdefault(host, split(address)[0])
+
+    def ends(self, host: str | None = None) -> list[Transport]:
+        """The living ends of connections: all, or those of one host, oldest first."""
+        return [end for end in self.living if host is None or end.local == host]
+
+    def crash(self, host: str) -> None:
+        """End a host's process: its ports close, and its peers' connections break."""
+        for address, port in list(self._ports.items()):
+            if port.host == host:
+                del self._ports[address]
+        for end in self.ends(host):
+            end.vanish()
+
+    def woke(self, host: str) -> None:
+        """Give a process that slept what has come meanwhile."""
+        for end in self.ends(host):
+            end.deliver()
+
+    def listens(self, address: str) -> bool:
+        return address in self._ports
+
+    def home(self, address: str) -> str:
+        """The host at ``address``; an unknown one is a host of its own."""
+        return self._homes.get(address, address)
+
+    def ip(self, host: str) -> str:
+        return self._ips.get(host, "127.0.0.1")
+
+    def ephemeral_port(self) -> int:
+        self._ephemeral_port += 1
+        return self._ephemeral_port
+
+    def port(self, address: str) -> SimulatedPort | None:
+        return self._ports.get(address)
+
+    def open_port(self, port: SimulatedPort) -> None:
+        if port.address in self._ports:
+            in_use = OSError(98, "Address already in use")
+            raise error.CannotListenError(*split(port.address), in_use)
+        self._homes.setdefault(port.address, port.host)
+        self._ports[port.address] = port
+
+    def close_port(self, port: SimulatedPort) -> None:
+        if self._ports.get(port.address) is port:
+            del self._ports[port.address]
 
 
 class HostNetwork:
@@ -145,8 +216,9 @@ class Attempt:
         ip = self._network.ip(self._source)
         here = IPv4Address("TCP", ip, self._network.ephemeral_port())
         there = port.getHost()
-        near = Transport(self._network, self._source, self._target, here, there)
-        far = Transport(self._network, self._target, self._source, there, here)
+        network, living = self._network, self._network.living
+        near = Transport(network, living, self._source, self._target, here, there)
+        far = Transport(network, living, self._target, self._source, there, here)
         near.other, far.other = far, near
         near.dialled = True
         self._carry(self._target, self._source, lambda: self._establish(near))

@@ -1,4 +1,4 @@
-"""A simulated network: links between hosts, who listens, and every connection."""
+"""The links between simulated hosts: delays, losses and cuts."""
 
 from __future__ import annotations
 
@@ -8,15 +8,9 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import TYPE_CHECKING, Literal
 
-from twisted.internet.error import CannotListenError
-
-from cartnet.topology.address import split
-
 if TYPE_CHECKING:
     from cartnet.simulator.clock import SimulatedClock
-    from cartnet.simulator.endpoints import SimulatedPort
     from cartnet.simulator.process import Process
-    from cartnet.simulator.transport import Transport
 
 Cut = Literal["held", "lost"]
 """What a cut link does with bytes: hold them until it is healed, as TCP's repetitions
@@ -43,8 +37,8 @@ class Link:
     held: deque[Callable[[], None]] = field(default_factory=deque)
 
 
-class SimulatedNetwork:
-    """The hosts' links and connections; one object a simulated world.
+class Links:
+    """What carries bytes between the hosts, and knows nothing of connections.
 
     :ivar trace: told of all that arrives: from, to, bytes.
     :ivar writes: how many there were; ``writes_lost`` of them never arrive.
@@ -74,16 +68,6 @@ class SimulatedNetwork:
         self.before_write: dict[str, dict[Callable[[bytes], None], None]] = {}
         self._new_link = new_link
         self._links: dict[tuple[str, str], Link] = {}
-        self._homes: dict[str, str] = {}
-        self._ips: dict[str, str] = {}
-        self._ports: dict[str, SimulatedPort] = {}
-        self._ends: dict[Transport, None] = {}
-        self._ephemeral_port = 40_000
-
-    def place(self, host: str, address: str) -> None:
-        """Say where ``address`` is, so that links to it exist while nobody listens."""
-        self._homes[address] = host
-        self._ips.setdefault(host, split(address)[0])
 
     def link(self, source: str, target: str) -> Link:
         """The link from one host to another (or to itself)."""
@@ -118,28 +102,8 @@ class SimulatedNetwork:
             while link.held:
                 link.held.popleft()()
 
-    def ends(self, host: str | None = None) -> list[Transport]:
-        """The living ends of connections: all, or those of one host, oldest first."""
-        return [end for end in self._ends if host is None or end.local == host]
-
-    def crash(self, host: str) -> None:
-        """End a host's process: its ports close, and its peers' connections break."""
-        for address, port in list(self._ports.items()):
-            if port.host == host:
-                del self._ports[address]
-        for end in self.ends(host):
-            end.vanish()
-
     def asleep(self, host: str) -> bool:
         return host in self.processes and self.processes[host].asleep
-
-    def woke(self, host: str) -> None:
-        """Give a process that slept what has come meanwhile."""
-        for end in self.ends(host):
-            end.deliver()
-
-    def listens(self, address: str) -> bool:
-        return address in self._ports
 
     def renew(self) -> None:
         """Have every link take as long as it did at first, and lose nothing."""
@@ -149,37 +113,6 @@ class SimulatedNetwork:
             link.loss, link.lost = usual.loss, usual.lost
 
     # --- For endpoints and transports ----------------------------------------------
-
-    def home(self, address: str) -> str:
-        """The host at ``address``; an unknown one is a host of its own."""
-        return self._homes.get(address, address)
-
-    def ip(self, host: str) -> str:
-        return self._ips.get(host, "127.0.0.1")
-
-    def ephemeral_port(self) -> int:
-        self._ephemeral_port += 1
-        return self._ephemeral_port
-
-    def port(self, address: str) -> SimulatedPort | None:
-        return self._ports.get(address)
-
-    def open_port(self, port: SimulatedPort) -> None:
-        if port.address in self._ports:
-            in_use = OSError(98, "Address already in use")
-            raise CannotListenError(*split(port.address), in_use)
-        self._homes.setdefault(port.address, port.host)
-        self._ports[port.address] = port
-
-    def close_port(self, port: SimulatedPort) -> None:
-        if self._ports.get(port.address) is port:
-            del self._ports[port.address]
-
-    def add(self, end: Transport) -> None:
-        self._ends[end] = None
-
-    def remove(self, end: Transport) -> None:
-        self._ends.pop(end, None)
 
     def loses(self, source: str, target: str, data: bytes = b"") -> bool:
         """Decide whether what is sent now, data or a handshake's, will never arrive."""

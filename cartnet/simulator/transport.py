@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from twisted.internet.address import IPv4Address
     from twisted.internet.interfaces import IProducer
 
-    from cartnet.simulator.network import SimulatedNetwork
+    from cartnet.simulator.network import Links
 
 SOCKET_BUFFER_BYTES: Final = 64 * 1024
 """What the operating systems hold of a stream; the rest waits in the sender."""
@@ -35,6 +35,7 @@ PRODUCER_BUFFER_BYTES: Final = 64 * 1024
 class Transport:
     """Bytes arrive in order, each write after its link's delay, until one end closes.
 
+    :param living: all ends that are established, this one too while it is.
     :ivar local: the host of this end; ``remote`` that of the other.
     :ivar dialled: whether this is the end that dialled.
     :ivar unread: bytes written here that the other end has not yet been given.
@@ -43,7 +44,8 @@ class Transport:
 
     def __init__(
         self,
-        network: SimulatedNetwork,
+        network: Links,
+        living: dict[Transport, None],
         local: str,
         remote: str,
         host: IPv4Address,
@@ -56,6 +58,7 @@ class Transport:
         self.other: Transport
         self.spoil: Callable[[Transport, bytes], bytes] | None = None
         self._network = network
+        self._living = living
         self._host, self._peer = host, peer
         self._protocol: IProtocol | None = None
         # What is under way to this end, in order. An arrival says that one more may be
@@ -72,7 +75,7 @@ class Transport:
 
     def establish(self, protocol: IProtocol) -> None:
         """Begin: what has arrived before this is delivered after it."""
-        self._network.add(self)
+        self._living[self] = None
         self._protocol = protocol
         protocol.makeConnection(self)
         self.deliver()
@@ -314,5 +317,5 @@ class Transport:
     def _end(self) -> None:
         self.disconnected = self.disconnecting = True
         self._producer = None
-        self._network.remove(self)
+        self._living.pop(self, None)
         self.deliver()

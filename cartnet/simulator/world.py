@@ -12,8 +12,8 @@ from twisted.internet.defer import Deferred, execute
 from cartnet.seams import Seams
 from cartnet.simulator.clock import HostClock, SimulatedClock
 from cartnet.simulator.disk import SimulatedDisk, Speed
-from cartnet.simulator.endpoints import HostNetwork
-from cartnet.simulator.network import Link, SimulatedNetwork
+from cartnet.simulator.endpoints import HostNetwork, SimulatedNetwork
+from cartnet.simulator.network import Link
 
 EPOCH: Final = 1_750_000_000
 """The simulated wall clocks' Unix time at the beginning, in seconds."""
