@@ -50,22 +50,16 @@ class Wait(NamedTuple):
         return given(self.ended) - given(self.began)
 
 
-class Waits:
+class Waits(list[Wait]):
     """All that people have waited for."""
 
-    def __init__(self) -> None:
-        self._all: list[Wait] = []
-
-    def add(self, wait: Wait) -> None:
-        self._all.append(wait)
-
     def longest(self, given: Callable[[float], float]) -> Wait:
-        return max(self._all, key=lambda wait: wait.seconds(given))
+        return max(self, key=lambda wait: wait.seconds(given))
 
     def table(self, given: Callable[[float], float]) -> Iterator[str]:
         """Tell how many calls there were, and how long the slowest ones took."""
         seconds = defaultdict(list)
-        for wait in self._all:
+        for wait in self:
             seconds[wait.call].append(wait.seconds(given))
         yield f"{'asked for':22}{'calls':>8}{'slowest':>10}"
         for call, took in sorted(seconds.items()):
@@ -79,6 +73,7 @@ class Patient(Customer):
     """
 
     waits: Waits
+    thinking_seconds = THINKING_SECONDS
 
     @override
     def call(
@@ -89,11 +84,11 @@ class Patient(Customer):
             return super().call(call, args, **fields)
         finally:
             ended = time.monotonic()
-            self.waits.add(Wait(self.user, call, began, ended, self.attempts))
-            time.sleep(THINKING_SECONDS)
+            self.waits.append(Wait(self.user, call, began, ended, self.attempts))
+            time.sleep(self.thinking_seconds)
 
 
-class Regular(Patient, Watched):
+class Roaming(Patient):
     """One who asks the balancers: another one, where one cannot answer for now."""
 
     @override
@@ -106,6 +101,10 @@ class Regular(Patient, Watched):
             if refused.code == "unavailable":
                 self.close()
             raise
+
+
+class Regular(Roaming, Watched):
+    """One whose attempts are noted, too."""
 
 
 class Visitor(Patient):

@@ -48,8 +48,8 @@ def live(cluster: Cluster, yardstick: Yardstick, shoppers: int) -> list[str]:
             step(story)
             people.shop_on()
             waits, given = people.waits[first:], yardstick.given()
-            longest = max(end - begin for begin, end in waits)
-            as_given = max(given(end) - given(begin) for begin, end in waits)
+            longest = max(wait.ended - wait.began for wait in waits)
+            as_given = max(wait.seconds(given) for wait in waits)
             print(
                 f"{title:24}{time.monotonic() - began:5.0f} s{hosts.kills - kills:16}"
                 f"{len(waits):8}{longest:12.2f} s{as_given:8.2f} s",
