@@ -12,9 +12,14 @@ from twisted.internet.defer import CancelledError, Deferred
 from cartnet.calls.throttle import RateLimit
 from cartnet.calls.tokens import hashed
 from cartnet.errors import OUTCOME_UNKNOWN, Refused
-from cartnet.limits import AUDIT_CANCELLATIONS_MAX, AUDIT_OTHERS_PER_MINUTE_MAX
+from cartnet.limits import (
+    AUDIT_CANCELLATIONS_MAX,
+    AUDIT_OTHERS_PER_MINUTE_MAX,
+    SESSIONS_REMEMBERED_MAX,
+)
 from cartnet.observability.audit import Act
 from cartnet.shop.accounts import OPERATOR
+from cartnet.topology.groups import INVENTORY
 from cartnet.wire.definitions import STAFF_WRITES
 
 if TYPE_CHECKING:
@@ -67,6 +72,7 @@ class Audit:
         )
         self._left_out = 0
         self._cancelled: OrderedDict[str, None] = OrderedDict()
+        self._staff: OrderedDict[str, None] = OrderedDict()
 
     def around(
         self, methods: Mapping[str, Method], calls: Collection[str] = AUDITED
@@ -111,8 +117,15 @@ class Audit:
         call, who, args = asked.request.call, self._users.known(token), _shown(asked)
         is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and who is not None)
         of_staff = call not in _OF_CUSTOMERS or "user" in args or who == OPERATOR
-        if call == "cancel_order" and outcome == "ok":
-            of_staff = self._is_first_cancellation(args["order"])
+        if outcome != "ok":
+            # The call may have ended before anybody has looked at the caller's rights.
+            of_staff = of_staff and self._is_staff(token)
+        elif call == "cancel_order":
+            # Later ones change nothing, and succeed for the order's customer too.
+            of_staff = args["order"] not in self._cancelled
+            _remember(self._cancelled, args["order"], AUDIT_CANCELLATIONS_MAX)
+        elif of_staff and token is not None:
+            _remember(self._staff, hashed(token), SESSIONS_REMEMBERED_MAX)
         if not (is_done and of_staff):
             try:
                 self._rations.admit("done" if is_done else "refused")
@@ -128,14 +141,17 @@ class Audit:
         self._left_out = 0
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
-    def _is_first_cancellation(self, order: str) -> bool:
-        """Later ones change nothing, and succeed for the order's customer too."""
-        if order in self._cancelled:
-            return False
-        self._cancelled[order] = None
-        if len(self._cancelled) > AUDIT_CANCELLATIONS_MAX:
-            self._cancelled.popitem(last=False)
-        return True
+    def _is_staff(self, token: str | None) -> bool:
+        """Whether a session is the operator's, a program's, or has acted as staff."""
+        return token is not None and (
+            token.startswith(f"{INVENTORY}.") or hashed(token) in self._staff
+        )
+
+
+def _remember(newest: OrderedDict[str, None], key: str, count_max: int) -> None:
+    newest[key] = None
+    if len(newest) > count_max:
+        newest.popitem(last=False)
 
 
 def _shown(asked: Asked) -> dict[str, Any]:

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from cartnet.calls.answering import Asked, Method
     from cartnet.calls.rights import Rights
     from cartnet.calls.users import Users
+    from cartnet.replica.ports import Caller
     from cartnet.topology.shop import PerMinute, Shop
 
 
@@ -29,6 +30,15 @@ def unknown_calls(shop: Shop) -> list[str]:
     known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
     limited = dict(shop.address_limit + shop.account_limit)
     return sorted(limited.keys() - known - {ALL_CALLS})
+
+
+class Continuing:
+    """A caller who goes on with a file, whose first call has counted among ``all``."""
+
+    trusted = False
+
+    def __init__(self, caller: Caller) -> None:
+        self.address = caller.address
 
 
 class Rates:
@@ -59,10 +69,11 @@ class Rates:
         user = self._users.known(request.session) if shops else None
         if user is not None:
             callers.append((self._of_account, user))
+        among = () if isinstance(asked.caller, Continuing) else (ALL_CALLS,)
         counted = [
             (limits[call], key)
             for limits, key in callers
-            for call in (request.call, ALL_CALLS)
+            for call in (request.call, *among)
             if call in limits
         ]
         for limit, key in counted:

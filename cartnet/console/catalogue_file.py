@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, get_args
 
 import msgspec
 
+from cartnet.calls.rates import Continuing
 from cartnet.checkout.waiting import pause
 from cartnet.console.answers import respond
 from cartnet.console.catalogue_reading import planned
@@ -118,16 +119,26 @@ class CatalogueFile:
         after: str | None = None
         while True:
             args = {} if after is None else {"after": after}
-            page = await self._ask(request, "list_items", args, DescribedItems)
+            page = await self._ask(
+                request, "list_items", args, DescribedItems, first=after is None
+            )
             items += page.items
             after = page.next
             if after is None:
                 return items
 
     async def _ask(
-        self, request: HttpRequest, call: str, args: Mapping[str, Any], form: type[T]
+        self,
+        request: HttpRequest,
+        call: str,
+        args: Mapping[str, Any],
+        form: type[T],
+        *,
+        first: bool = False,
     ) -> T:
-        answer = await _insist(self._calls, self._seams.clock, request, call, args)
+        answer = await insist(
+            self._calls, self._seams.clock, request, call, args, first=first
+        )
         return msgspec.json.decode(msgspec.json.encode(answer), type=form)
 
 
@@ -138,17 +149,23 @@ async def confirm_staff(
 
     :raises Refused: ``unauthenticated``, ``forbidden``; or nobody can tell.
     """
-    await _insist(calls, clock, request, "list_items", {"after": _LAST})
+    await insist(calls, clock, request, "list_items", {"after": _LAST}, first=True)
 
 
-async def _insist(
+async def insist(
     calls: Calls,
     clock: IReactorTime,
     request: HttpRequest,
     call: str,
     args: Mapping[str, Any],
+    *,
+    first: bool,
 ) -> object:
-    """Ask, and ask again where that takes an election or two."""
+    """Ask, and ask again where that takes an election or two.
+
+    :param first: false where the request has made a call before, as staff.
+    """
+    caller = Visitor(request) if first else Continuing(Visitor(request))
     asked = Request(
         id=0,
         call=call,
@@ -158,7 +175,7 @@ async def _insist(
     deadline = clock.seconds() + SHEET_PATIENCE_SECONDS
     while True:
         try:
-            return await calls.call(asked, Visitor(request))
+            return await calls.call(asked, caller)
         except Refused as refused:
             if refused.code not in _PASSING or clock.seconds() > deadline:
                 raise

@@ -13,7 +13,7 @@ from twisted.internet.interfaces import IPushProducer
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
-from cartnet.checkout.waiting import pause
+from cartnet.console.catalogue_file import insist
 from cartnet.console.cells import Form
 from cartnet.console.requests import (
     Visitor,
@@ -24,8 +24,6 @@ from cartnet.console.requests import (
 from cartnet.errors import Refused
 from cartnet.limits import (
     ORDERS_PER_SHEET_PAGE,
-    SHEET_PATIENCE_SECONDS,
-    SHEET_RETRY_SECONDS,
 )
 from cartnet.shop.answers import Orders
 from cartnet.wire.requests import Request
@@ -46,9 +44,6 @@ FILTERS: Final = ("status", "delivery", "user", "text", "refund")
 _DAYS: Final = ("since", "until")
 SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")
-
-_PASSING: Final = ("unavailable", "overloaded", "timeout")
-"""What a reader is refused with for a moment."""
 
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
@@ -109,15 +104,10 @@ class OrderSheet:
         self, request: HttpRequest, wanted: Mapping[str, Any]
     ) -> Orders:
         """Read a page, also where that takes an election or two."""
-        deadline = self._clock.seconds() + SHEET_PATIENCE_SECONDS
-        while True:
-            try:
-                return await self._read(request, wanted)
-            except Refused as refused:
-                late = self._clock.seconds() > deadline
-                if late or refused.code not in _PASSING:
-                    raise
-            await pause(self._clock, SHEET_RETRY_SECONDS)
+        found = await insist(
+            self._calls, self._clock, request, "find_orders", wanted, first=False
+        )
+        return msgspec.json.decode(msgspec.json.encode(found), type=Orders)
 
     async def _ask(
         self, request: HttpRequest, call: str, args: Mapping[str, Any]

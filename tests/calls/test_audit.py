@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from twisted.internet.defer import fail, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.calls.audit import NOT_SHOWN
@@ -68,6 +69,27 @@ class AuditTests(SynchronousTestCase):
         *refused, done = market.acts
         self.assertEqual(len(refused), AUDIT_OTHERS_PER_MINUTE_MAX)
         self.assertEqual((done.who, done.left_out), ("operator", 5))
+
+    def test_flood_of_timeouts(self) -> None:
+        """A customer is no staff just because nobody could tell in time."""
+        market = self.market
+        ada, bob = market.log_in("s1", "ada"), market.log_in("s1", "bob")
+        till = market.ask(
+            "create_token", market.operator, name="t", rights=["catalogue"]
+        )
+        staff = (market.operator, till["token"], bob)
+        market.clients["lb"].call = lambda *_, **__: succeed(b'{"shard":"s1"}')
+        market.ask("put_staff", market.operator, user="bob", rights=["catalogue"])
+        for session in staff:
+            market.ask("change_item", session, item="A", price=7)
+        market.clients["it"].call = lambda *_, **__: fail(Refused("timeout", "late"))
+        for session in (*[ada] * (AUDIT_OTHERS_PER_MINUTE_MAX + 5), *staff):
+            self.assertRaises(Refused, market.ask, "remove_item", session, item="A")
+
+        self.assertEqual(
+            [(act.who, act.outcome, act.left_out) for act in market.acts[-3:]],
+            [("operator", "timeout", 5), ("t", "timeout", 0), ("bob", "timeout", 0)],
+        )
 
     def test_flood_of_cancellations(self) -> None:
         """Cancelling an order again succeeds, as often as its customer likes."""

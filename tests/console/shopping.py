@@ -37,6 +37,7 @@ from cartnet.errors import Refused
 from cartnet.replica.ports import Caller
 from cartnet.shop.answers import Inventory
 from cartnet.topology.groups import Topology
+from cartnet.topology.shop import Shop as Settings
 from cartnet.wire.requests import Request
 from tests.calls.memory import MemoryGroup, counting_bytes, memory_seams
 from tests.calls.shop import REQUEST_TIMEOUT, Shop
@@ -210,6 +211,7 @@ class Shopping:
         metrics_token: str | None = None,
         pictures: Path = Path("pictures"),
         proxies: Proxies | None = None,
+        settings: Settings | None = None,
     ) -> None:
         self.crowded = False
         self.shop = Shop(OPERATOR_PASSWORD).open()
@@ -231,6 +233,7 @@ class Shopping:
             seams,
             REQUEST_TIMEOUT,
             log,
+            shop=settings,
         )
         self.cluster = Cluster(self.topology)
         self.watched = Watched()

@@ -14,6 +14,7 @@ from cartnet.limits import (
     HTTP_UPLOADS_MAX,
     UPLOADED_PICTURE_BYTES_MAX,
 )
+from cartnet.topology.shop import Shop
 from tests.console.shopping import Answer, Shopping, asset_folder
 from tests.sheets.files import excel
 
@@ -38,6 +39,17 @@ class CatalogueFileTests(SynchronousTestCase):
     def items(self) -> dict[str, Any]:
         found = self.shopping.api("GET", "/inventory").json["items"]
         return {item["id"]: item for item in found}
+
+    def test_tight_limit(self) -> None:
+        """Among all calls a file counts twice: for its upload, and for the rest."""
+        tight = Shop(address_limit=(("all", 4),))
+        self.shopping = Shopping(asset_folder(Path(self.mktemp())), settings=tight)
+        self.addCleanup(self.shopping.stop)
+        self.bearer = f"Bearer {self.shopping.operator()}"
+
+        sent = [self.send(PRICES, address="192.0.2.1").status for _ in range(3)]
+
+        self.assertEqual(sent, [200, 200, 429])
 
     def test_checked_then_imported(self) -> None:
         """The report says what was made of the file, and what comes of it."""
