@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, Locator, Page, expect
+from playwright.sync_api import Browser, Locator, Page, Route, expect
 
 from tests.browser.operating import dialog, open_page
 from tests.browser.test_operator_reach import check_reach
@@ -243,6 +243,7 @@ def test_shipped_together(visits: Visits, shop: Shop) -> None:
         page.get_by_label(f"Choose order {order['number']}", exact=True).check()
     page.get_by_role("button", name="Ship …").click()
     asked = dialog(page, "Ship 2 packed orders?")
+    expect(asked).to_contain_text("if the shop sends any")
     assert violations(page) == []
     asked.get_by_role("button", name="They are on their way").click()
     expect(page.get_by_text("2 orders shipped.", exact=True).first).to_be_visible()
@@ -290,7 +291,7 @@ def test_two_people_at_once(visits: Visits, shop: Shop) -> None:
     page.get_by_label("Tracking number").fill("1")
     page.get_by_role("button", name="It is on its way").click()
     expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text(
-        "Somebody else was quicker: this order is now “Cancelled”."
+        "This order has changed meanwhile: it is now “Cancelled”."
     )
     page.get_by_role("dialog").get_by_role("button", name="Cancel").click()
     expect(page.get_by_role("region", name="History")).to_contain_text("Cancelled")
@@ -300,8 +301,39 @@ def test_two_people_at_once(visits: Visits, shop: Shop) -> None:
     shop.operator.call("confirm_refund", {"order": order["id"]})
     page.get_by_role("dialog").get_by_role("button", name="It is paid back").click()
     expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text(
-        "Somebody else was quicker: this order is already paid back."
+        "This order has changed meanwhile: it is already paid back."
     )
+
+
+def test_late_and_missing_answers(visits: Visits, shop: Shop) -> None:
+    """What was read before one's own step does not bring the former state back,
+    and a list that cannot be read says why it is empty."""
+    order = ordered(shop, shop.put(shop.fresh("PEN"), "Pen"))
+    page = open_page(visits, shop, "orders")
+    page.clock.install()
+    line(page, order).get_by_role("link").click()
+    expect(page.get_by_role("region", name="History")).to_be_visible()
+    held: list[Route] = []
+    path = f"**/orders/{order['id']}"
+    page.route(path, lambda route: route.fallback() if held else held.append(route))
+    with page.expect_request(path):
+        page.clock.fast_forward(5_000)
+    do(page, "Mark as packed")
+    expect(page.get_by_role("region", name="History")).to_contain_text("Packed")
+    with page.expect_request_finished():
+        held[0].fulfill(json=order)
+    do(page, "Ship …")
+    page.get_by_role("button", name="It is on its way").click()
+    expect(page.get_by_role("region", name="History")).to_contain_text("Shipped")
+
+    page.locator(".back-link").click()
+    error = {"code": "unavailable", "message": "s2 has no leader"}
+    page.route(
+        "**/orders/search?*",
+        lambda route: route.fulfill(status=503, json={"error": error}),
+    )
+    page.get_by_role("link", name="Shipped", exact=True).click()
+    expect(page.locator(".list .empty")).to_contain_text("a part of the shop")
 
 
 def test_new_orders_appear(visits: Visits, shop: Shop) -> None:

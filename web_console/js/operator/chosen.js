@@ -86,8 +86,8 @@ export class Chosen {
     const count = plural(orders.length, "packed order");
     ask({
       title: `Ship ${count}?`,
-      says: "Customers are told that their order is on its way. Where there is a tracking number,"
-        + " add it on the order's own page.",
+      says: "Customers see that their order is on its way, and get mail if the shop sends any."
+        + " Where there is a tracking number, add it on the order's own page.",
       confirm: orders.length === 1 ? "It is on its way" : "They are on their way",
       send: () => this.#mark(orders, "shipped"),
       done: (shipped) => {

@@ -27,7 +27,7 @@ export function getOrder(id) {
 /**
  * Do something to an order as it was shown; resolves to what it is then.
  *
- * Two people may be at it: what the other one has done is said, not undone.
+ * Two people, or two tabs, may be at it: what the other one has done is said, not undone.
  *
  * @param verb mark, cancel, payment or refund
  * @param again whether it may have been done already, by the same key
@@ -38,7 +38,7 @@ export async function handle(order, verb, body, { key, again = false }) {
     const news = newsOf(order, await getOrder(order.id));
     if (news !== null) {
       throw new ApiError("conflict",
-        `Somebody else was quicker: this order ${news}. Nothing was changed.`);
+        `This order has changed meanwhile: it ${news}. Nothing more was done.`);
     }
   }
   return api("POST", `/orders/${encodeURIComponent(order.id)}/${verb}`, { body, key });

@@ -51,8 +51,10 @@ export class OrderDetail {
     if (this.#busy || (document.hidden && this.order)) return;
     try {
       await this.shop.ready;
+      const before = this.order;
       const order = await getOrder(this.id);
-      if (!this.#busy) this.#show(order);
+      // The answer to a step may have overtaken this one.
+      if (!this.#busy && this.order === before) this.#show(order);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (!this.order) fill(this.wait, errorNotice(error));

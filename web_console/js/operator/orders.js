@@ -19,6 +19,8 @@ const NEWS_MS = 1_000; // a new one at once, since it takes stock, which is watc
 const RETRY_MS = 2_000;
 const TYPING_MS = 300;
 const FIRST = "to-pack";
+const AWAY = "Orders cannot be listed while a part of the shop does not answer: some would be missing."
+  + " They appear here once it is back.";
 
 /** The view. */
 export class Orders {
@@ -175,7 +177,10 @@ export class Orders {
       return page;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      fill(this.problem, errorNotice(error));
+      fill(this.problem, errorNotice(error, { read: true }));
+      if (!this.pages.known) {
+        fill(this.none, picture("warning"), h("p", {}, error.passing ? AWAY : "Orders cannot be listed."));
+      }
       return null;
     }
   }
