@@ -31,6 +31,7 @@ from cartnet.limits import (
     TICK_SECONDS,
 )
 from cartnet.observability.logs import LoggedService, Logs
+from cartnet.observability.terminal import say
 from cartnet.outside import outside
 from cartnet.process import Process
 from cartnet.replica.gate import Gate
@@ -42,7 +43,7 @@ from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
-from cartnet.supervisor.seating import Seating
+from cartnet.supervisor.seating import Seating, warn_of_other_members
 from cartnet.topology.book import Book
 from cartnet.wire.verbs import RUN_REPLICA
 
@@ -122,6 +123,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     seen: Mapping[str, GroupClient | LocalClient] = asked
     if groups is None:
         tell_differences(book, configuration.source, logger)
+        warn_of_other_members(book, configuration.source, partial(_warn, logger))
         finding = Finding(book, asked, seams.clock)
         reactor.callWhenRunning(finding.start)
         reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
@@ -149,6 +151,11 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         names = plan.replicas or ("console",)
         daily_look(configuration.tls, names, seams, logger).setServiceParent(service)
     return service
+
+
+def _warn(logger: Logger, line: str) -> None:
+    logger.warn("{line}", line=line)
+    say(f"warning  {line}")
 
 
 def secured(

@@ -24,7 +24,9 @@ SHOWN = {
     " topology/test_placement.py test_exposed_console test_exposed_admin_port",
     3: "transport/test_tls.py test_another_name test_another_authority test_expired",
     4: "transport/test_tls.py test_another_name test_calls_in_another_name",
-    5: "wire/test_hello.py test_each_difference_is_told",
+    5: "wire/test_hello.py test_each_difference_is_told"
+    " simulator/test_members.py test_the_configuration_changes_no_majority"
+    " supervisor/test_seating.py test_other_members",
     6: "transport/test_tls.py test_renewed system/test_tls.py test_renewed_at_an_edge",
     7: "topology/test_configuration.py test_packaged_demo"
     " calls/test_inventory.py test_made_once system/test_story.py test_terminal",

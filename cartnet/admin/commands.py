@@ -98,7 +98,12 @@ class Commands:
             case ["add-replica", group, address]:
                 added = await self._cluster.add_replica(group, address)
                 then = f"start it on its host: {RUN_REPLICA} {added.name}"
-                return _changed(f"added {added.name} at {address}", added, then)
+                done = f"added {added.name} at {address}"
+                if added.already:
+                    # The rest is for who asks again after a timeout.
+                    done = f"{added.name} at {address} is a member already"
+                    then = f"if it does not run, {then}"
+                return _changed(done, added, then)
             case ["remove-replica", name]:
                 removed = await self._cluster.remove_replica(name)
                 then = f"stop it, and delete {name}.db"

@@ -211,6 +211,9 @@ class Observer:
             del self._known[removed]
         known = with_one_leader(list(self._known.values()))
         groups = self._groups.look(known, self._clock.seconds())
+        for group in groups:
+            if (seats := self._cluster.seats(group.name)) is not None:
+                self._timeline.seated(group.name, seats)
         self._timeline.look(known, groups)
         found = {status.name: status for status in known}
         statuses = [

@@ -24,6 +24,7 @@ EventKind = Literal[
     "recovered",
     "transferred",
     "upgraded",
+    "members",
 ]
 
 

@@ -13,6 +13,7 @@ from cartnet.limits import DONE_SECONDS_MAX, TIMELINE_EVENTS_MAX, TIMELINE_SHOWN
 if TYPE_CHECKING:
     from cartnet.console.report import EventKind, GroupReport
     from cartnet.replica.status import State, Status
+    from cartnet.topology.book import Seats
 
 _SEEN_AS: Final[Mapping[EventKind, EventKind]] = {
     "isolated": "unreachable",
@@ -64,6 +65,7 @@ class Timeline:
         self._before: dict[str, Status] = {}
         self._offices: dict[str, tuple[str | None, int]] = {}
         self._versions: dict[str, int] = {}
+        self._seats: dict[str, Seats] = {}
         # What an operator has done and nobody has seen yet: the event, by replica.
         self._unseen: dict[tuple[str | None, EventKind], Event] = {}
 
@@ -94,6 +96,18 @@ class Timeline:
             if before_office is not None and before_office != office:
                 self._office(group, *before_office)
             self._version(group)
+
+    def seated(self, group: str, now: Seats) -> None:
+        """Note who has come and gone by a group's log, whatever the file has."""
+        before, self._seats[group] = self._seats.get(group, now), now
+        for name in before.members | now.members:
+            if name not in now.members:
+                self._add("members", group, name, 0, f"{name} was removed from {group}")
+                continue
+            if is_new := name not in before.members:
+                self._add("members", group, name, 0, f"{name} was added to {group}")
+            if (is_new or name in before.learners) and name not in now.learners:
+                self._add("members", group, name, 0, f"{name} votes in {group} now")
 
     def _compare(self, before: Status, now: Status) -> None:
         if now.state == before.state:

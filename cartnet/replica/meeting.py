@@ -157,6 +157,11 @@ class Meeting:
             # Files say by now who is who: an address only says where, and may change.
             identity = msgspec.structs.replace(identity, members=mine.members)
         differs = peer_mismatch(mine, identity, name)
+        if name not in (None, identity.replica) and identity.group == mine.group:
+            return (
+                f"{differs}: names go by the place in `replicas`, so see that no"
+                " host's line lacks the `-` of a removed replica"
+            )
         return differs or self._upgrading.too_old(identity)
 
     def peer_connected(self, identity: Identity) -> None:

@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from cartnet.consensus.messages import Roster
-from cartnet.topology.groups import place_of, places_of
+from cartnet.storage.owner import StartError
+from cartnet.topology.groups import VACANT, place_of, places_of
 from cartnet.wire.hello import Identity
 
 if TYPE_CHECKING:
@@ -51,6 +52,24 @@ class Membership:
             and self.group.could_name(name)
             and place_of(name) < roster.places
         )
+
+    def check_place(self, roster: Roster) -> None:
+        """Refuse a line that lacks a ``-``, so that the names behind it have shifted.
+
+        :raises StartError: with the line that the roster stands for.
+        """
+        group, logged = self.group, roster.members.get(self.name)
+        if group.places >= roster.places:
+            return
+        for earlier in group.members[: group.names.index(self.name)]:
+            if earlier.address == logged:
+                names = map(group.name_at, range(roster.places))
+                line = " ".join(roster.members.get(name, VACANT) for name in names)
+                raise StartError(
+                    f"{logged} is {self.name}'s address, and {earlier.name}'s in the"
+                    f" configuration: a removed replica's place keeps a {VACANT}, as in"
+                    f" [{group.section}] replicas = {line}"
+                )
 
     def first_roster(self, founders: Collection[str]) -> Roster:
         """Who votes until the log says otherwise: the founders, once they are known.

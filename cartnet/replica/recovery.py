@@ -62,6 +62,7 @@ def recover(
     :param identity: what the replica says of itself without a file.
     :param connections: counts the connections to its port.
     :param recounts: see :class:`~cartnet.replica.scrubber.Scrubber`.
+    :raises StartError: the configuration has the replica in another's place.
     """
     driver = Driver(
         _raft(recovered, membership, seams, checked=not storage.unchecked),
@@ -138,6 +139,7 @@ def _raft(
     recovered: Recovered, membership: Membership, seams: Seams, *, checked: bool
 ) -> Raft:
     rosters = Rosters(membership.first_roster(recovered.founders), *recovered.rosters)
+    membership.check_place(rosters.latest)
     return Raft(
         membership.name,
         rosters.latest.voters,

@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from cartnet.seams import Network
     from cartnet.supervisor.hosting import Supervisor
     from cartnet.supervisor.seating import Changed, Seating
-    from cartnet.topology.book import Book
+    from cartnet.topology.book import Book, Seats
     from cartnet.topology.groups import Group, Topology
 
 
@@ -120,6 +120,10 @@ class Cluster:
     def everyone(self) -> Topology:
         """The same, and those whom only the configuration names: they may run."""
         return self._book.everyone
+
+    def seats(self, group: str) -> Seats | None:
+        """Who a group's members are by its log; None until one of them has said."""
+        return self._book.seats(group)
 
     @property
     def here(self) -> Sequence[str]:

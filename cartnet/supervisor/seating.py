@@ -7,24 +7,31 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.errors import Refused
-from cartnet.topology.address import is_loopback, place, split
+from cartnet.topology.address import is_loopback, join, place, split
 from cartnet.topology.book import Seats
+from cartnet.topology.groups import place_of
+from cartnet.topology.listening import listening
 from cartnet.wire.shown import one_line
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Iterator, Mapping
 
     from cartnet.supervisor.cluster import GroupCalls
     from cartnet.topology.book import Book
+    from cartnet.topology.groups import Group
     from cartnet.topology.placement import Plan
 
 
 class Changed(msgspec.Struct, frozen=True):
-    """Who was added or removed, and what the configuration should say from now on."""
+    """Who was added or removed, and what the configuration should say from now on.
+
+    :ivar already: whether who was to be added was a member before.
+    """
 
     name: str
     section: str
     replicas: str
+    already: bool = False
 
 
 class Seating:
@@ -50,7 +57,7 @@ class Seating:
         """
         self._require_changeable()
         try:
-            host, _ = split(address)
+            host, port = split(address)
         except ValueError as error:
             raise Refused("bad_request", one_line(str(error))) from None
         if not is_loopback(host) and not self._plan.configuration.secret:
@@ -59,12 +66,13 @@ class Seating:
                 f"other machines reach {address}: set [cluster] secret on every host"
                 " first",
             )
+        self._require_unused(host, port)
         await self._ask(group, "members")
         name = self._name_for(group, address)
-        if name in self._book.topology.names:
+        if already := name in self._book.topology.names:
             address = self._book.topology.member(name).address
         await self._ask(group, "add_replica", name=name, address=address)
-        return self._changed(group, name)
+        return self._changed(group, name, already=already)
 
     async def remove(self, name: str) -> Changed:
         """Take a replica out of its group, for good.
@@ -91,6 +99,17 @@ class Seating:
                 "--port and --peers fix the members: start the replicas with --replica"
                 " and a configuration that lists their addresses in lexical order",
             )
+
+    def _require_unused(self, host: str, port: int) -> None:
+        configuration = self._plan.configuration
+        for section, text in (
+            ("console", configuration.console_listen),
+            ("admin", configuration.admin_listen),
+        ):
+            if text is not None and listening(text).takes(host, port):
+                raise Refused(
+                    "conflict", f"{join(host, port)} is taken by [{section}] listen"
+                )
 
     def _name_for(self, group_name: str, address: str) -> str:
         """The name of the member at ``address``, else the next that is free."""
@@ -125,6 +144,41 @@ class Seating:
             ) from None
         self._book.learn(group, msgspec.json.decode(answer, type=Seats))
 
-    def _changed(self, group_name: str, name: str) -> Changed:
+    def _changed(self, group_name: str, name: str, *, already: bool = False) -> Changed:
         group = self._book.topology.group(group_name)
-        return Changed(name, group.section, group.line)
+        return Changed(name, group.section, group.line, already)
+
+
+def warn_of_other_members(book: Book, source: str, warn: Callable[[str], None]) -> None:
+    """Compare each group's line in ``source`` with the first that is heard of its log.
+
+    It is no reason to refuse a start: the log may be that of a replica that was down
+    while the members changed.
+    """
+    unheard = list(book.filed.groups)
+
+    def heard() -> None:
+        for group in list(unheard):
+            if (seats := book.seats(group.name)) is not None:
+                unheard.remove(group)
+                for difference in _differences(group, seats):
+                    warn(f"{source}: [{group.section}] replicas {difference}")
+
+    book.watch(heard)
+
+
+def _differences(filed: Group, seats: Seats) -> Iterator[str]:
+    for member in filed.members:
+        if place_of(member.name) >= seats.places:
+            yield (
+                f"has {member.name}, which is not known as a member: it has no vote"
+                f" without cartnet ctl add-replica {filed.name} {member.address}"
+            )
+        elif member.name not in seats.members:
+            yield f"has {member.name}, which was removed: write - in its place"
+    for name in seats.members:
+        if name not in filed.names:
+            yield (
+                f"lacks {name}, which is known as a member: write its address, or run"
+                f" cartnet ctl remove-replica {name}"
+            )

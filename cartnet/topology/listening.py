@@ -8,8 +8,9 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from cartnet.topology.address import PORT_MAX, is_loopback
+from cartnet.topology.address import PORT_MAX, is_loopback, place
 
+_EVERY_INTERFACE = frozenset({"0.0.0.0", "::"})  # noqa: S104 - compared, not bound
 _LOCAL_KINDS = frozenset({"unix"})
 _TLS_KINDS = frozenset({"ssl", "tls"})
 _PORT_KINDS = frozenset({"tcp", "tcp6"}) | _TLS_KINDS
@@ -43,6 +44,14 @@ class Listening:
     @property
     def encrypted(self) -> bool:
         return self.kind in _TLS_KINDS
+
+    def takes(self, host: str, port: int) -> bool:
+        """Whether that place is taken where ``host`` listens like this."""
+        if self.port != port:
+            return False
+        if self.host is None or self.host in _EVERY_INTERFACE:
+            return True
+        return place(self.host, port) == place(host, port)
 
 
 def listening(text: str) -> Listening:

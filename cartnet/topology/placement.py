@@ -238,7 +238,7 @@ def _placed(
     ]
     for name in wanted.replicas:
         if name not in topology.names:
-            refuse("--replica", name, f"expected one of {', '.join(topology.names)}")
+            refuse("--replica", name, _why_unknown(name, configuration))
         if name not in [member.name for member in members]:
             refuse("--replica", name, "is not of the given --role and --shard")
     hosts = {member.address: split(member.address)[0] for member in members}
@@ -265,3 +265,17 @@ def _placed(
         )
         refuse("--host", wanted.host or "(this machine)", why)
     return replicas
+
+
+def _why_unknown(name: str, configuration: Configuration) -> str:
+    expected = f"expected one of {', '.join(configuration.topology.names)}"
+    for group in configuration.topology.groups:
+        if name in group.vacant:
+            return f"{expected}; its place has a -, and no name is given twice"
+        if group.could_name(name) and configuration.engine is None:
+            return (
+                f"{expected}; append a new replica's address to [{group.section}]"
+                f" replicas in {configuration.source}, with a - for each removed one:"
+                f" cartnet ctl add-replica {group.name} HOST:PORT prints the line"
+            )
+    return expected

@@ -24,6 +24,8 @@ def test_a_replica_comes_and_goes(chromium: Browser, tmp_path: Path) -> None:
             added = cluster.do(f"add-replica s1 {address}")
             assert f"\nreplicas = {cluster.addresses['s1r0']} {address}\n" in added
             expect(page.locator(".topo")).to_contain_text("1 alive, 1 joining")
+            again = cluster.do(f"add-replica s1 {address}")
+            assert again.startswith(f"s1r1 at {address} is a member already\n")
             assert "the last voter" in cluster.do("remove-replica s1r0")
             assert "needs no recovery" in cluster.tool("recover", "s1").stderr
             opened = menu(page, "s1r1")
@@ -31,3 +33,4 @@ def test_a_replica_comes_and_goes(chromium: Browser, tmp_path: Path) -> None:
             assert cluster.do("remove-replica s1r1").startswith("removed s1r1\n")
             expect(node(page, "s1r1")).to_have_count(0)
             expect(opened).to_be_hidden()
+            expect(page.locator(".entry", has_text="s1r1 was removed")).to_be_visible()

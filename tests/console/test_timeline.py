@@ -9,6 +9,7 @@ from cartnet.console.report import Event
 from cartnet.console.timeline import Timeline
 from cartnet.limits import DONE_SECONDS_MAX, TIMELINE_EVENTS_MAX, TIMELINE_SHOWN_FIRST
 from cartnet.replica.status import Status
+from cartnet.topology.book import Seats
 from cartnet.topology.groups import group_of_addresses
 from cartnet.versions import NEWEST
 
@@ -157,6 +158,24 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual(
             [(e.text, e.group, e.replica, e.term) for e in upgraded],
             [(f"s1 speaks version {NEWEST} now", "s1", None, 3)],
+        )
+
+    def test_members(self) -> None:
+        """Each step is told once; who is found there at first has not come."""
+        steps = [("a", ""), ("ab", "b"), ("ab", "b"), ("ab", ""), ("bc", "")]
+        for members, learners in steps:
+            seats = Seats(dict.fromkeys(members, "h:1"), tuple(learners), 3, 1, 0)
+            self.timeline.seated("s1", seats)
+
+        self.assertEqual(
+            [event.text for event in self.news()],
+            [
+                "b was added to s1",
+                "b votes in s1 now",
+                "a was removed from s1",
+                "c was added to s1",
+                "c votes in s1 now",
+            ],
         )
 
     def test_first_start(self) -> None:

@@ -15,6 +15,7 @@ from cartnet.simulator.cluster import SimulatedCluster
 from cartnet.simulator.options import draw
 from cartnet.storage.owner import StartError
 from cartnet.storage.recovering import take_over
+from cartnet.topology.groups import group_of_addresses
 from cartnet.workload.findings import Tally
 from tests.simulator.running import assert_clean
 
@@ -208,6 +209,23 @@ class ChangeTests(Group):
         self.cluster.run_for(3)
 
         self.assertEqual((self.raft(A).voters, self.raft(A).leads), ((A, B), False))
+
+    def test_a_line_without_its_dash(self) -> None:
+        """It is refused with the right one; one that is outdated or moved is not."""
+        self.begin(3)
+        membership = self.cluster.replicas[B].membership
+        a, b, c = membership.group.line.split()
+        self.call("remove_replica", name=A)
+        self.until_voters(B, C)
+
+        def check(*line: str) -> None:
+            group = group_of_addresses("it", "inventory", line)
+            replace(membership, group=group).check_place(self.raft(B).rosters.latest)
+
+        for line in ((a, b), (a, b, c), ("-", c, b)):
+            check(*line)
+        with self.assertRaisesRegex(StartError, f"replicas = - {b} {c}$"):
+            check(b, c)
 
     def test_under_faults(self) -> None:
         outcome = assert_clean(

@@ -7,7 +7,7 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.errors import Refused
-from cartnet.supervisor.seating import Changed, Seating
+from cartnet.supervisor.seating import Changed, Seating, warn_of_other_members
 from cartnet.topology.book import Book
 from cartnet.topology.groups import place_of
 from cartnet.topology.placement import Plan
@@ -45,9 +45,9 @@ class SeatingTests(SynchronousTestCase):
     def test_repeated(self) -> None:
         """An address that was added keeps its name."""
         seating = self.seating()
-        for _ in range(2):
+        for already in (False, True):
             added = self.successResultOf(seating.add("s1", "c:1"))
-            self.assertEqual(added, Changed("s1r2", "shard:s1", "a:1 b:1 c:1"))
+            self.assertEqual(added, Changed("s1r2", "shard:s1", "a:1 b:1 c:1", already))
 
     def test_address_of_a_removed_one(self) -> None:
         seating = self.seating()
@@ -57,7 +57,12 @@ class SeatingTests(SynchronousTestCase):
 
     def test_refusals(self) -> None:
         """Each says why, and nothing has changed."""
+        ports = self.seating(
+            console_listen="tcp:80", admin_listen="tcp:23:interface=127.0.0.1"
+        )
         for asked, why in (
+            (ports.add("s1", "localhost:23"), "[admin] listen"),
+            (ports.add("s1", "127.0.0.1:80"), "[console] listen"),
             (self.seating().add("s1", "c"), "has no port"),
             (self.seating().add("s1", "localhost:7"), "the address of it0"),
             (self.seating(secret=b"").add("s1", "c:1"), "[cluster] secret"),
@@ -73,3 +78,18 @@ class SeatingTests(SynchronousTestCase):
         self.leader.is_old = True
         failure = self.failureResultOf(self.seating().add("s1", "c:1"), Refused)
         self.assertIn("upgrade", str(failure.value))
+
+    def test_other_members(self) -> None:
+        """A line that differs from the log at the start is warned of, once."""
+        for line, warning in (
+            ("- b:1 c:1 d:1", "add-replica s1 d:1"),
+            ("a:1 b:1 c:1", "s1r0, which was removed"),
+            ("- b:1", "lacks s1r2"),
+        ):
+            book = Book(configured(line).topology)
+            said: list[str] = []
+            warn_of_other_members(book, "test.ini", said.append)
+            book.learn("s1", seats("- b:1 c:1"))
+            book.learn("s1", seats("- - c:1", 2))
+            (only,) = said
+            self.assertIn(warning, only)

@@ -190,6 +190,7 @@ class PlacedTests(SynchronousTestCase):
             (Wanted(roles=("inventory",)), ("--host", "no replica", "two.ini")),
             (Wanted(host="c"), ("--host c", "a, b")),
             (Wanted(replicas=("s3r0",)), ("--replica s3r0", "s2r1")),
+            (Wanted(replicas=("s1r7",)), ("add-replica s1 ", "[shard:s1]")),
             (Wanted(replicas=("s1r1",)), ("--replica s1r1", "b:5006")),
             (Wanted(roles=("balancer",), replicas=("s1r0",)), ("--replica s1r0",)),
             (Wanted(shard="s1"), ("--shard s1", "--role shard")),

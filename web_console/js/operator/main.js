@@ -22,7 +22,7 @@ import { Views } from "./views.js";
 import { whoIsHere } from "./who.js";
 
 const TOLD = ["leader", "no_leader", "died", "started", "unreachable", "recovered",
-  "upgraded"];
+  "upgraded", "members"];
 const STOCKED = ["items", "cluster"]; // The places that show stock.
 const { shop: NAME = "cartnet" } = document.documentElement.dataset;
 const part = (id) => document.getElementById(id);

@@ -53,6 +53,7 @@ export const KINDS = {
   transferred: ["arrow", "accent", "Handed over"],
   recovered: ["check", "ok", "Recovered"],
   upgraded: ["up", "accent", "Upgraded"],
+  members: ["layers", "accent", "Members"],
 };
 
 /** A replica's state: its icon (none where it lives), its tone, its word. */
