@@ -38,6 +38,9 @@ SAID = re.compile(
 )
 """All that a process may print to its standard output, in this order."""
 
+OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lacks) .+\n"
+"""What may come in between, whenever a process first hears of a group."""
+
 STALE = r"Removing stale pidfile .*\n"
 """What twistd itself says and logs when it starts after a crash."""
 
@@ -435,9 +438,8 @@ class Cluster:
         """Check what processes of any cluster leave behind, once all have ended."""
         for name in dict.fromkeys(self._started):
             starts = self._started.count(name)
-            assert re.fullmatch(f"(?:{SAID.pattern}){{0,{starts}}}", self.out(name)), (
-                self.out(name)
-            )
+            said = re.sub(OTHER_MEMBERS, "", self.out(name))
+            assert re.fullmatch(f"(?:{SAID.pattern}){{0,{starts}}}", said), said
             err = (self.folder / f"{name}.err").read_text()
             assert re.fullmatch(f"(?:{STALE})*", err), err
         logs = self.logs()

@@ -80,4 +80,5 @@ class MovedTests(SynchronousTestCase):
             cluster.start_replica("s1r1")
 
             self.assertIn(cluster.wait_for_leader("s1"), ("s1r0", "s1r1"))
+            cluster.wait_until_says("s1r0", "has s1r3, which is not known as a member")
             cluster.stop()
