@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Protocol
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Any, Protocol
 
 if TYPE_CHECKING:
     import msgspec
@@ -53,3 +53,24 @@ class Client(Protocol):
     ) -> Following: ...
 
     def stop(self) -> None: ...
+
+
+class GroupCalls(Protocol):
+    """A group as a supervisor reaches it: its leader, or each of its members."""
+
+    def call(
+        self, call: str, args: dict[str, Any], /, *, resend: bool
+    ) -> Awaitable[msgspec.Raw]:
+        """Ask the group's leader, wherever it is."""
+
+    async def call_member(
+        self, name: str, call: str, args: dict[str, Any], /, *, timeout: float
+    ) -> msgspec.Raw:
+        """Ask one member, whatever its role; ``timeout`` is in seconds.
+
+        Refused: ``unavailable`` where it cannot be reached, ``timeout`` where it does
+        not answer.
+        """
+
+    def stop(self) -> None:
+        """Close its connections; nothing is asked after."""

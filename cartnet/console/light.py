@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.supervisor.cluster import GroupCalls
+    from cartnet.client.port import GroupCalls
 
 
 class ConservationLight:

@@ -6,9 +6,8 @@ that process: any of them answers for all of its replicas (``supervise``).
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
-from typing import Protocol as Port
 
 import msgspec
 from twisted.internet.defer import Deferred, DeferredList, gatherResults
@@ -33,32 +32,12 @@ from cartnet.replica.status import Status, not_alive
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
+    from cartnet.client.port import GroupCalls
     from cartnet.seams import Network
     from cartnet.supervisor.hosting import Supervisor
     from cartnet.supervisor.seating import Changed, Seating
     from cartnet.topology.book import Book, Seats
     from cartnet.topology.groups import Group, Topology
-
-
-class GroupCalls(Port):
-    """A group as its clients reach it (:class:`cartnet.client.group.GroupClient`)."""
-
-    def call(
-        self, call: str, args: dict[str, Any], /, *, resend: bool
-    ) -> Awaitable[msgspec.Raw]:
-        """Ask the group's leader, wherever it is."""
-
-    async def call_member(
-        self, name: str, call: str, args: dict[str, Any], /, *, timeout: float
-    ) -> msgspec.Raw:
-        """Ask one member, whatever its role; ``timeout`` is in seconds.
-
-        Refused: ``unavailable`` where it cannot be reached, ``timeout`` where it does
-        not answer.
-        """
-
-    def stop(self) -> None:
-        """Close its connections; nothing is asked after."""
 
 
 class _Lines(msgspec.Struct):

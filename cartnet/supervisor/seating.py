@@ -16,7 +16,7 @@ from cartnet.wire.shown import one_line
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Mapping
 
-    from cartnet.supervisor.cluster import GroupCalls
+    from cartnet.client.port import GroupCalls
     from cartnet.topology.book import Book
     from cartnet.topology.groups import Group
     from cartnet.topology.placement import Plan
