@@ -36,7 +36,7 @@ class ReadmeTests(SynchronousTestCase):
     def test_commands(self) -> None:
         """The README's test command is the one that has to hold for a change."""
         readme = fenced((TOP / "README.md").read_text("utf-8"), "")
-        command = next(line for line in readme if line.endswith("-m pytest -q -n 2"))
+        command = next(line for line in readme if line.endswith("-m pytest -q -n 3"))
 
         run = (TOP / ".ci" / "run").read_text("utf-8").splitlines()
         self.assertIn(command, run)

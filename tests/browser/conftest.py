@@ -15,7 +15,12 @@ from tests.browser.visits import Shop, Visits, visiting
 from tests.postgresql.server import Server
 from tests.system.clusters import Cluster, running
 
-CHROMIUM = os.environ.get("CARTNET_CHROMIUM") or shutil.which("chromium")
+CHROMIUM = (
+    os.environ.get("CARTNET_CHROMIUM")
+    or shutil.which("chromium-headless-shell")
+    or shutil.which("chromium")
+)
+"""The shell is Chromium without its windows, which take half of the tests' time."""
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -30,7 +30,9 @@ def source() -> Path:
     folder = Path(mkdtemp(prefix="cartnet-released-"))
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(folder, filter="data")
+        # Python has no filters before 3.11.4, and Debian 12 has 3.11.2.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(folder)
     # As pip does: processes that start at once would all compile it.
     compileall.compile_dir(folder / "cartnet", quiet=1)
     return folder

@@ -63,7 +63,9 @@ class Told:
 def unpack(folder: Path) -> Told:
     """Put the files into a folder; return what was told of them."""
     with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(folder, filter="data")
+        # Python has no filters before 3.11.4, and Debian 12 has 3.11.2.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(folder)
     told = json.loads((folder / TOLD).read_text("utf-8"))
     questions = tuple(Question(**each) for each in told["questions"])
     return Told(told["stopped_at"], questions)
