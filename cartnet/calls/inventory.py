@@ -15,7 +15,7 @@ from cartnet.calls.operator import OperatorAccount
 from cartnet.calls.place_feed import PlaceFeed
 from cartnet.calls.staff_calls import StaffCalls
 from cartnet.errors import Refused
-from cartnet.limits import BOOKS_SECONDS_MAX
+from cartnet.limits import BOOKS_SECONDS_MAX, ENTRIES_LOST_MAX
 from cartnet.replica.ports import Watching
 from cartnet.shop import books, feed
 from cartnet.shop.answers import Parts
@@ -239,7 +239,8 @@ class InventoryCalls:
                 "receivers": [
                     {
                         "name": each.name,
-                        "waiting": last - each.place,
+                        # A recovery leaves a gap of so many places.
+                        "waiting": (last - each.place) % ENTRIES_LOST_MAX,
                         "failing_since": each.failing_since,
                         "why": each.why,
                         "stopped": bool(each.stopped),

@@ -114,7 +114,7 @@ export function loading(shop, body, { load, draw, next }) {
 }
 
 function nobody() {
-  return h("div", { class: "card" }, empty("user", "Log in to see your orders", "They are in your account.", linkButton("/#/login?next=orders", "Log in", "primary"), linkButton("/#/register?next=orders", "Create an account")));
+  return h("div", { class: "card" }, empty("user", "Log in to see your orders", "They are in your account. If you ordered as a guest, ask the shop.", linkButton("/#/login?next=orders", "Log in", "primary"), linkButton("/#/register?next=orders", "Create an account")));
 }
 
 function skeleton() {
