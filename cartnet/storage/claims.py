@@ -9,7 +9,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Final
 
-from cartnet.storage import owner
+from cartnet.storage import marks, owner
 from cartnet.storage.database import library
 from cartnet.storage.digest import is_corruption
 from cartnet.storage.folders import make_folder
@@ -72,6 +72,8 @@ def _inspect(path: Path, claimant: Owner) -> None:
             # Immediate: a file that cannot be written is found out now.
             cursor.execute("BEGIN IMMEDIATE")
             owner.check(cursor, claimant, str(path))
+            if marks.read(path) is None:
+                owner.check_founders(cursor, claimant, str(path))
             cursor.execute("ROLLBACK")
     except (Damaged, UnicodeDecodeError):
         return

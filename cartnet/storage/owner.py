@@ -14,6 +14,7 @@ import msgspec
 
 from cartnet import __version__, versions
 from cartnet.consensus.messages import Life, Roster
+from cartnet.consensus.quorum import majority
 from cartnet.storage.journal import Damaged, checksum
 
 if TYPE_CHECKING:
@@ -229,11 +230,34 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
         and owner.founds
         and not founders(meta)
     ):
-        raise StartError(
-            f"{path} was made for other members of group {owner.group}:"
-            f" {_difference(meta['members'], owner)}; restore the configuration, or"
-            " move the databases of the whole group away to begin anew"
-        )
+        raise _other_members(path, meta, owner)
+
+
+def check_founders(cursor: Cursor, owner: Owner, path: str) -> None:
+    """Compare the names of the members, for a file that has heard of no change.
+
+    :raises StartError: they differ, and none can have been made without this file.
+    """
+    if is_fresh(cursor):
+        return
+    meta = read(cursor)
+    names = founders(meta).keys()
+    if owner.replica not in names or roster(meta) is not None:
+        return
+    if names == dict(owner.members).keys():
+        return
+    # A change takes a majority, and every member's upgrade before that.
+    if majority(len(names)) == len(names) or int(meta["format"]) < versions.ROSTERS:
+        raise _other_members(path, meta, owner)
+
+
+def _other_members(path: str, meta: dict[str, str], owner: Owner) -> StartError:
+    return StartError(
+        f"{path} was made for other members of group {owner.group}:"
+        f" {_difference(meta['members'], owner)}; restore the configuration, or"
+        " move the databases of the whole group away to begin anew; a running group"
+        " changes its members by `cartnet ctl add-replica` and `remove-replica`"
+    )
 
 
 def _read_ours(cursor: Cursor, path: str) -> dict[str, str]:

@@ -7,14 +7,16 @@ import signal
 import stat
 import subprocess
 import sys
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
+from cartnet.storage import marks
 from cartnet.storage.lock import FileLock, Held
-from cartnet.storage.owner import save
+from cartnet.storage.owner import save, save_founders
 from cartnet.storage.storage import Owner, StartError, Write
 from tests.storage.doubles import OWNER, InlineDisk, sqlite, storage
 
@@ -129,6 +131,22 @@ class ClaimTests(ClaimCase):
             "s1r2 is no member there and 127.0.0.1:5007 in the configuration", line
         )
         self.assertNotIn("127.0.0.1:5005", line)
+
+    def test_more_members_than_founders(self) -> None:
+        """They are refused unless the group can have added them without this file."""
+        members = tuple((f"s1r{n}", f"127.0.0.1:{5005 + n}") for n in range(4))
+        more = replace(OWNER, members=members, members_hash="0")
+        for count, format_, possible in (2, 6, False), (3, 2, False), (3, 6, True):
+            self.path = self.folder / f"{count}-{format_}.db"
+            self.made()
+            with closing(sqlite.connect(self.path)) as connection, connection:
+                save_founders(connection.cursor(), dict(members[:count]))
+                save(connection.cursor(), "format", str(format_))
+
+            if not possible:
+                self.assertIn("s1r3 is no member there", self.refused(more))
+                marks.write(self.path, 0)  # Then it is a copy from before a change.
+            self.claimed(more)
 
     def test_members_that_moved(self) -> None:
         """Once the group has formed, its members are known by their names and files,
