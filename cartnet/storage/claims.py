@@ -51,6 +51,11 @@ def claim(path: Path, claimant: Owner) -> FileLock:
     try:
         if path.exists():
             _inspect(path, claimant)
+        elif path.stem == claimant.replica:
+            marks.inherit(path)
+    except marks.NotMarked as error:
+        lock.release()
+        raise StartError(f"{path} cannot be made ({error}): see to its disk") from None
     except BaseException:
         lock.release()
         raise

@@ -10,8 +10,12 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
+from string import digits
+from typing import Final
 
 from cartnet.storage.folders import sync_folder
+
+_SUFFIX: Final = ".joined"
 
 
 class NotMarked(Exception):
@@ -20,7 +24,7 @@ class NotMarked(Exception):
 
 def mark_of(database: Path) -> Path:
     """Say where a database's mark is, if it has one."""
-    return database.with_suffix(".joined")
+    return database.with_suffix(_SUFFIX)
 
 
 def read(database: Path) -> int | None:
@@ -31,6 +35,17 @@ def read(database: Path) -> int | None:
         return None
     except ValueError:
         return 0
+
+
+def inherit(database: Path) -> None:
+    """Mark a database that is yet to be made, if one of its group beside it is marked.
+
+    It may be that replica under another name: a line without its ``-`` shifts them.
+    """
+    stem = database.stem.rstrip(digits)
+    marked = {each.stem.rstrip(digits) for each in database.parent.glob(f"*{_SUFFIX}")}
+    if stem in marked and read(database) is None:
+        write(database, 0)
 
 
 def write(database: Path, epoch: int) -> None:

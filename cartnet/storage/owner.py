@@ -14,7 +14,6 @@ import msgspec
 
 from cartnet import __version__, versions
 from cartnet.consensus.messages import Life, Roster
-from cartnet.consensus.quorum import majority
 from cartnet.storage.journal import Damaged, checksum
 
 if TYPE_CHECKING:
@@ -246,8 +245,8 @@ def check_founders(cursor: Cursor, owner: Owner, path: str) -> None:
         return
     if names == dict(owner.members).keys():
         return
-    # A change takes a majority, and every member's upgrade before that.
-    if majority(len(names)) == len(names) or int(meta["format"]) < versions.ROSTERS:
+    # Others can change the members, but not before every member's upgrade.
+    if len(names) == 1 or int(meta["format"]) < versions.ROSTERS:
         raise _other_members(path, meta, owner)
 
 

@@ -136,7 +136,7 @@ class ClaimTests(ClaimCase):
         """They are refused unless the group can have added them without this file."""
         members = tuple((f"s1r{n}", f"127.0.0.1:{5005 + n}") for n in range(4))
         more = replace(OWNER, members=members, members_hash="0")
-        for count, format_, possible in (2, 6, False), (3, 2, False), (3, 6, True):
+        for count, format_, possible in (1, 6, False), (3, 2, False), (2, 6, True):
             self.path = self.folder / f"{count}-{format_}.db"
             self.made()
             with closing(sqlite.connect(self.path)) as connection, connection:
@@ -147,6 +147,18 @@ class ClaimTests(ClaimCase):
                 self.assertIn("s1r3 is no member there", self.refused(more))
                 marks.write(self.path, 0)  # Then it is a copy from before a change.
             self.claimed(more)
+
+    def test_under_another_name(self) -> None:
+        """A line without its ``-`` shifts the names: who has none of its files then
+        must not found the group again."""
+        self.folder.mkdir()
+        marks.write(self.folder / "s1r1r0.db", 0)  # Of another shard.
+        self.claimed()
+        self.assertIsNone(marks.read(self.path))
+
+        marks.write(self.folder / "s1r3.db", 0)
+        self.claimed()
+        self.assertEqual(marks.read(self.path), 0)
 
     def test_members_that_moved(self) -> None:
         """Once the group has formed, its members are known by their names and files,
