@@ -68,7 +68,8 @@ def _check_majority(
 ) -> None:
     """Too few files are wrong where the rest is known to be lost, not elsewhere."""
     members = current([one for one in files if one.group == group], Chapter())
-    if members and not any(file.last[0] for file in members):
+    is_new = members and not any(file.last[0] for file in members)
+    if is_new and (gone.isdisjoint(group.names) or not _has_served(group, files)):
         return  # It has promised nothing yet.
     names = voters(members) if members else group.names
     counting = {file.replica for file in counted(members)}
@@ -84,6 +85,22 @@ def _check_majority(
             f"{group.name}: no majority of its files is here; unless the others are"
             " elsewhere, it cannot serve and may have lost writes"
         )
+
+
+def _has_served(group: Group, files: list[ReplicaFile]) -> bool:
+    """Whether the files of other groups hold what came about by this one."""
+    kind, query, *parameters = {
+        "inventory": ("shard", "SELECT 1 FROM orders WHERE placed_at IS NOT NULL"),
+        "balancer": ("shard", "SELECT 1 FROM accounts WHERE username NOT LIKE '~%'"),
+        "shard": ("balancer", "SELECT 1 FROM homes WHERE shard = ?", group.name),
+    }[group.kind]
+    for file in files:
+        if file.group.kind == kind:
+            with Chapter().reading("its tables"):  # S4 tells of damage.
+                file.cursor.execute(f"{query} LIMIT 1", parameters)
+                if file.cursor.fetchall():
+                    return True
+    return False
 
 
 def _check(

@@ -16,14 +16,16 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.consensus.messages import HardState
 from cartnet.limits import CHECK_FINDINGS_SHOWN_MAX
 from cartnet.shop import commands, inventory_commands
+from cartnet.shop.machine import machine_for
 from cartnet.storage import journal, owner
 from cartnet.storage.lock import FileLock
+from cartnet.storage.storage import Storage
 from cartnet.tools.check import run
 from cartnet.tools.check_report import Report
 from cartnet.tools.failure import ToolError
 from cartnet.tools.main import main
 from cartnet.topology.configuration import Configuration
-from tests.storage.doubles import sqlite
+from tests.storage.doubles import InlineDisk, sqlite
 from tests.tools.cluster_files import ClusterFiles, names, topology
 
 
@@ -185,6 +187,20 @@ class HealthyTests(CheckCase):
         with contextlib.closing(sqlite.connect(self.data / "s1r2.db")) as file, file:
             owner.save(file.cursor(), "file_id", "new")
         self.assert_wrong("S1", "s1 has lost its majority", "s1r1, s1r2")
+
+    def test_lost_inventory(self) -> None:
+        """One whose files are all gone or new is not taken for one that is forming."""
+        inventory = topology().inventory
+        for name in inventory.names:
+            (self.data / f"{name}.db").unlink()
+        mine = owner.Owner.of("demo", inventory, "it0")
+        new = Storage(
+            self.data / "it0.db", InlineDisk(), machine_for("inventory"), mine, bytes
+        )
+        self.successResultOf(new.open())
+        self.successResultOf(new.close())
+
+        self.assert_wrong("S1", "it has lost its majority")
 
     def test_empty_file(self) -> None:
         """A file that its replica has not begun with is as good as missing."""
