@@ -163,6 +163,9 @@ REVISIONS_BEHIND_MAX: Final = 500_000_000
 ENTRIES_LOST_MAX: Final = 2 * REVISIONS_BEHIND_MAX
 """So many entries a group may have written that a restore or recovery loses."""
 
+ENTRIES_A_SECOND_MAX: Final = 100_000
+"""No log grows faster. Times Unix time it has 15 digits until the year 2286."""
+
 ORDERS_A_DAY_MAX: Final = 100_000
 """So many may have been placed and lost, each day."""
 

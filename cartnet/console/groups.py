@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from cartnet import versions
 from cartnet.console.report import GroupReport, ReplicaReport
-from cartnet.limits import COMMIT_WINDOW_SECONDS, DIGESTS_SEEN_MAX
+from cartnet.limits import COMMIT_WINDOW_SECONDS, DIGESTS_SEEN_MAX, REVISIONS_BEHIND_MAX
 
 if TYPE_CHECKING:
     from cartnet.console.report import Digests, Quorum, Silence
@@ -160,6 +160,8 @@ def replica_reports(
             **{name: getattr(status, name) for name in status.__struct_fields__},
             lag=max(0, commits[status.group] - status.applied)
             if status.state == "alive"
+            # Across a gap indexes count no entries.
+            and commits[status.group] - status.applied < REVISIONS_BEHIND_MAX
             else None,
             here=status.name in here,
         )
@@ -179,8 +181,8 @@ class _Pace:
 
     def look(self, commit: int, now: float) -> float:
         """Say how many entries a second it has lately grown by."""
-        if commit < self.last:
-            # Another majority's, or a group that has begun anew.
+        if not 0 <= commit - self.last < REVISIONS_BEHIND_MAX:
+            # Another majority's, or a group that has begun anew or behind a gap.
             self._seen.clear()
         self.last = commit
         seen = self._seen

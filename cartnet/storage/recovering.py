@@ -14,7 +14,7 @@ from cartnet.consensus.messages import (
     group_command,
 )
 from cartnet.consensus.rosters import rosters_in
-from cartnet.limits import ENTRIES_LOST_MAX, RECOVERY_TERMS
+from cartnet.limits import ENTRIES_A_SECOND_MAX, ENTRIES_LOST_MAX, RECOVERY_TERMS
 from cartnet.shop import group
 from cartnet.shop.tables import Tables
 from cartnet.storage import applying, digest, journal, owner, schema
@@ -41,6 +41,16 @@ def latest_roster(cursor: Cursor) -> Roster:
     addresses = dict(json.loads(meta["members"]))
     members = {name: addresses.get(name, "") for name in owner.founders(meta)}
     return Roster(members, (), places_of(members), 0)
+
+
+def behind_gap(last: int, now: int) -> int:
+    """Return an index that no lost log has used, which went on from ``last``.
+
+    Such a log may have a gap of its own, of which only the clock can tell.
+
+    :param now: in Unix seconds.
+    """
+    return max(last + ENTRIES_LOST_MAX, now * ENTRIES_A_SECOND_MAX)
 
 
 def take_over(
@@ -84,7 +94,7 @@ def take_over(
             f"the file of {name} does not count in its group: take another member's"
         )
     everybody = {**latest.members, **(members or {})}
-    index = max(last, journal.last(cursor)[0]) + ENTRIES_LOST_MAX
+    index = behind_gap(max(last, journal.last(cursor)[0]), now_ms // 1000)
     term = state.hard_state.term + RECOVERY_TERMS
     roster = Roster(
         everybody,

@@ -37,17 +37,21 @@ if TYPE_CHECKING:
     from cartnet.topology.shop import Terms
 
 
-def settle(shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms) -> None:
+def settle(
+    shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms
+) -> list[str]:
     """Have shards and inventory agree on all orders, and on the feed.
 
     :param terms: what orders are sold on that are not decided yet.
+    :return: the orders that only the inventory knew to be cancelled.
     """
     ids = {id_of(shard): shard for shard in shards}
     for shard_id, shard in ids.items():
         _undo_later(inventory, shard_id, shard.index)
+    cancelled = []
     for shard_id, shard in ids.items():
         _check_out(shard, shard_id, inventory, terms)
-        _take_back(shard, shard_id, inventory)
+        cancelled += _take_back(shard, shard_id, inventory)
     # They are for who asks again.
     for refused in inventory.objects.select(RefusedTake, "TRUE"):
         inventory.objects.remove(refused)
@@ -57,6 +61,7 @@ def settle(shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms) -> N
         inventory.apply(PlaceEvents(shard_id, last))
     for copy in (inventory, *ids.values()):
         copy.objects.flush()
+    return cancelled
 
 
 def _undo_later(inventory: GroupCopy, shard_id: str, index: int) -> None:
@@ -87,18 +92,20 @@ def _check_out(
         shard.apply(checkouts.finishing(begun, decision, terms))
 
 
-def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> None:
-    """Put back what cancelled orders had, and cancel those that have nothing left."""
+def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> list[str]:
+    """Put back what cancelled orders had; cancel and name those with nothing left."""
     cancelled = shard.column("SELECT log_index FROM orders WHERE status = 'cancelled'")
     returned = inventory.column(
         "SELECT order_index FROM returns WHERE group_id = ?", shard_id
     )
-    for index in sorted(returned - cancelled):
-        shard.apply(CancelOrder(None, None, f"{shard_id}-{index}", by=OPERATOR))
+    emptied = [f"{shard_id}-{index}" for index in sorted(returned - cancelled)]
+    for order in emptied:
+        shard.apply(CancelOrder(None, None, order, by=OPERATOR))
     for hold in shard.objects.select(Hold, "ends_at = 0"):
         begun = ReturnBegun(f"{shard_id}-{hold.log_index}", hold.log_index)
         inventory.apply(checkouts.returning(begun))
         shard.apply(FinishReturn(begun.order))
+    return emptied
 
 
 def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> None:

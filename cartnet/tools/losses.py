@@ -61,16 +61,21 @@ def _group(inventory: GroupCopy) -> Group:
     return group
 
 
-def go_on(inventory: GroupCopy, now: int, since: int | None = None) -> None:
-    """Leave numbers out, and have whoever knows the items of a lost time learn all.
+def skip_numbers(inventory: GroupCopy, now: int, since: int | None = None) -> None:
+    """Leave out the numbers that the orders of a lost time may have.
 
     :param since: when that time began, in Unix seconds; by default at the last command.
     """
     objects = inventory.objects
-    days = (now - (since or _group(inventory).log_time or now)) // DAY_SECONDS
+    seconds = max(0, now - (since or _group(inventory).log_time or now))
     counts = objects.get(OrderCounts, 1) or OrderCounts()
-    gap = max(1_000, counts.numbers, days * ORDERS_A_DAY_MAX)
+    gap = max(1_000, counts.numbers) + seconds * ORDERS_A_DAY_MAX // DAY_SECONDS
     objects.put(replace(counts, numbers=counts.numbers + gap))
+
+
+def renew_items(inventory: GroupCopy) -> None:
+    """Have whoever knows the items of a lost time learn all."""
+    objects = inventory.objects
     for item in objects.select(Item, "TRUE"):
         objects.put(replace(item, revision=inventory.index))
     objects.flush()

@@ -25,7 +25,7 @@ from cartnet.tools.check_files import PARTS, copy_database
 from cartnet.tools.check_report import FINDING_CHARACTERS_MAX
 from cartnet.tools.copy_group import GroupCopy
 from cartnet.tools.failure import ToolError
-from cartnet.tools.losses import go_on, skip_places
+from cartnet.tools.losses import renew_items, skip_numbers, skip_places
 from cartnet.tools.recover_files import Left, held
 from cartnet.topology.book import Book
 from cartnet.topology.groups import place_of
@@ -229,7 +229,8 @@ def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> 
         if group.kind == "inventory":
             inventory = GroupCopy(group, cursor, journal.last(cursor)[0])
             skip_places(inventory)
-            go_on(inventory, now_ms // 1000)
+            skip_numbers(inventory, now_ms // 1000)
+            renew_items(inventory)
             digest.save(cursor, inventory.objects)
         cursor.execute("COMMIT")
         marks.write(place, owner.epoch(owner.read(cursor)))

@@ -13,11 +13,11 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
 from cartnet import versions
-from cartnet.limits import ENTRIES_LOST_MAX
 from cartnet.shop import group as groups
 from cartnet.shop import leaving
 from cartnet.shop.state import Account
 from cartnet.storage import applying, digest
+from cartnet.storage.recovering import behind_gap
 from cartnet.tools import copy_making, losses
 from cartnet.tools.backup_file import opened
 from cartnet.tools.copy_checking import check_groups, check_stock, summary
@@ -145,14 +145,18 @@ def _restored(
         losses.mend_homes(shards, copies[topology.balancers.name])
         mended = losses.mend_orders(shards, inventory)
         count_on(shards, inventory)
-        settle(shards, inventory, configuration.shop.terms)
+        losses.skip_numbers(inventory, now, backup.contents.made_at)
+        mended += [
+            f"order {order} is cancelled again: see whether it was paid back already"
+            for order in settle(shards, inventory, configuration.shop.terms)
+        ]
         for shard in shards:
             for guest in shard.objects.select(Account, "username LIKE '~%'"):
                 leaving.left(shard.objects, guest.username)
         for copy in copies.values():
-            copy.index += ENTRIES_LOST_MAX
+            copy.index = behind_gap(copy.index, now)
         losses.rename_feed(inventory, token_bytes(8).hex())
-        losses.go_on(inventory, now, backup.contents.made_at)
+        losses.renew_items(inventory)
         for copy in copies.values():
             copy.objects.flush()
         check_stock(inventory)

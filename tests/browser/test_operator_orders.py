@@ -320,7 +320,7 @@ def test_late_and_missing_answers(visits: Visits, shop: Shop) -> None:
         page.clock.fast_forward(5_000)
     do(page, "Mark as packed")
     expect(page.get_by_role("region", name="History")).to_contain_text("Packed")
-    with page.expect_request_finished():
+    with page.expect_request_finished(lambda request: request == held[0].request):
         held[0].fulfill(json=order)
     do(page, "Ship …")
     page.get_by_role("button", name="It is on its way").click()

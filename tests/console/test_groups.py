@@ -198,6 +198,12 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(self.look(status(A, commit=3)).writes_per_second, 0.0)
         self.assertEqual(self.look(status(A, commit=4)).writes_per_second, 4.0)
 
+    def test_gap(self) -> None:
+        """The indexes that a restore or a recovery leaves out are no writes."""
+        self.look(status(A, commit=1000))
+
+        self.assertEqual(self.look(status(A, commit=10**14)).writes_per_second, 0.0)
+
     def test_equal_digests(self) -> None:
         """Equal digests at one index are found, although not all have the newest."""
         group = self.look(

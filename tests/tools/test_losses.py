@@ -91,7 +91,7 @@ class LossTests(SynchronousTestCase):
         stands = self.files.checkout("ann", "s1", None)
         self.recover("it0")
 
-        self.assertEqual(self.value("it0", "SELECT numbers FROM order_counts"), 1_000)
+        self.assertGreater(self.value("it0", "SELECT numbers FROM order_counts"), 1_000)
         self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
         # Former members are fenced only by a group of their own id.
         self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")

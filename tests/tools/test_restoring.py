@@ -17,7 +17,7 @@ from cartnet.console.pictures import stem_of
 from cartnet.errors import Refused
 from cartnet.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
 from cartnet.replica.copies import Copies
-from cartnet.shop.inventory_commands import PlaceEvents
+from cartnet.shop.inventory_commands import PlaceEvents, TakeBack
 from cartnet.tools import check
 from cartnet.tools.backing_up import in_order
 from cartnet.tools.backup_file import Writer, written
@@ -73,8 +73,10 @@ class RestoringTests(SynchronousTestCase):
         writer.end(group, taken.index, taken.version, taken.digest)
         copies.stop()
 
-    def restore(self) -> str:
-        return restore(self.there, self.backup, lambda step: None, os.urandom, NOW + 60)
+    def restore(self, later: int = 60) -> str:
+        return restore(
+            self.there, self.backup, lambda step: None, os.urandom, NOW + later
+        )
 
     def rows(self, replica: str, query: str) -> list[Any]:
         with closing(sqlite.connect(self.there.data / f"{replica}.db")) as file:
@@ -142,6 +144,39 @@ class RestoringTests(SynchronousTestCase):
         self.assertEqual(shard, "id-of-s1")
         ((numbers,),) = self.rows("it0", "SELECT numbers FROM order_counts")
         self.assertGreater(numbers, 1_000)
+
+    def test_twice(self) -> None:
+        """What is lost after a restore keeps its names, too."""
+        self.back_up()
+        names = []
+        for later in (60, 120):
+            self.there = replace(self.there, data=self.folder / str(later))
+            self.restore(later)
+            ((index,),) = self.rows("s1r0", "SELECT applied_index FROM hard_state")
+            ((number,),) = self.rows("it0", "SELECT numbers FROM order_counts")
+            names.append((index, number))
+
+        self.assertGreater(names[1][0], names[0][0] + 60 * 10_000)
+        self.assertGreater(names[1][1], names[0][1] + 60)
+
+    def test_number_of_a_pending_order(self) -> None:
+        """The lost shop may have given the next one to somebody else."""
+        self.back_up()
+        self.restore()
+
+        ((first,),) = self.rows("it0", "SELECT MIN(number) FROM takings")
+        self.assertGreater(first, 1_000)
+
+    def test_lost_cancellation(self) -> None:
+        """The operator hears of an order that only the inventory knew as cancelled."""
+        inventory = self.files.groups["it"]
+        inventory.append(b'{"upgrade":5}')
+        with closing(sqlite.connect(self.folder / "here" / "it0.db")) as file:
+            order = file.execute("SELECT group_id, order_index FROM takings").fetchone()
+        inventory.propose(TakeBack(*order))
+        self.back_up()
+
+        self.assertIn(f"order {order[0]}-{order[1]} is cancelled again", self.restore())
 
     def test_without_credentials(self) -> None:
         """No password can be guessed from the file; it is said what that means."""
