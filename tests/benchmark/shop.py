@@ -252,7 +252,10 @@ class Shop:
                 yield time.perf_counter() - killed
                 cluster.kill(leader)
                 cluster.start_replica(leader)
-                wait_until_settled(cluster)
+                # Not until it leads again: the pause before that grows with each kill.
+                cluster.wait_until_serving()
+                cluster.wait_until_caught_up("s1")
+                processes.wait_until_calm(pids(cluster))
 
 
 class ShopOnPostgreSQL:
