@@ -6,6 +6,7 @@ from collections import deque
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from autobahn.twisted.websocket import WebSocketServerProtocol
+from autobahn.websocket.protocol import PreparedMessage
 from twisted.internet.interfaces import IPushProducer
 from twisted.internet.protocol import connectionDone
 from twisted.logger import Logger
@@ -134,7 +135,12 @@ class Socket(WebSocketServerProtocol):
 
     def _say(self, line: bytes) -> None:
         if len(line) <= WEBSOCKET_FRAME_BYTES_MAX:
-            self.sendMessage(line)
+            # sendMessage colours a line for its debug log, read or not: with many
+            # watchers it takes half of the process's time.
+            frame = PreparedMessage(
+                line, isBinary=False, applyMask=False, doNotCompress=True
+            )
+            self._stream.write(frame.payloadHybi)
         else:
             # sendMessage refuses what would be too large to come in.
             self.beginMessage()
