@@ -115,8 +115,8 @@ def main() -> None:
         f" {len(os.sched_getaffinity(0))} cores, load {os.getloadavg()[0]:.1f}\n"
         f"{options.users:,} users, {options.items:,} items, carts of {options.lines}"
         f" lines, {options.rows:,} rows besides\n"
-        f"repeats: {options.repeats}; each load on fresh data once the start's work is"
-        f" over, {options.warm_up:g} s of warm-up, then {options.seconds:g} s",
+        f"repeats: {options.repeats}; each load on fresh data once the processes are"
+        f" calm, {options.warm_up:g} s of warm-up, then {options.seconds:g} s",
         flush=True,
     )
     with ExitStack() as folders:

@@ -34,5 +34,5 @@ def cores(pids: Collection[int], seconds: float) -> float:
 
 
 def wait_until_calm(pids: Collection[int]) -> None:
-    """Wait for the end of what they do after a start, such as reading all rows."""
+    """Wait for the end of a start's rush. A recount in the background may go on."""
     eventually(lambda: cores(pids, 0.25) < CALM_CORES, "the processes are calm")
