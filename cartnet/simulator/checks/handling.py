@@ -12,7 +12,6 @@ if TYPE_CHECKING:
 
     from cartnet.simulator.checks.inventory_book import InventoryBook
     from cartnet.simulator.checks.moments import Moments
-    from cartnet.simulator.checks.order_book import EventBook
     from cartnet.simulator.checks.shard_book import ShardBook
     from cartnet.workload.bookkeeper import Bookkeeper
     from cartnet.workload.findings import Tally
@@ -29,17 +28,17 @@ BECOMES: Final = {
 
 def check_ends(book: ShardBook, tally: Tally) -> None:
     """Each order is placed once, or cancelled, for good."""
-    known: dict[str, EventBook] = {}
+    known = dict.fromkeys(book.orders.untold, "placed")
     for event in book.orders.events:
         before = known.get(event.order)
         tally.require(
             "I4 I7 an order that is cancelled, or placed, stays so",
-            event.status in BECOMES[None if before is None else before.status],
+            event.status in BECOMES[before],
             event,
             " came after ",
             before,
         )
-        known[event.order] = event
+        known[event.order] = event.status
 
 
 def check_returned(book: ShardBook, inventory: InventoryBook, tally: Tally) -> None:

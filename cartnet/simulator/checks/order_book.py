@@ -89,11 +89,13 @@ class OrdersBook:
     :ivar known: those that are placed or pending, by id, in the order begun.
     :ivar begun: likewise, with those that were refused.
     :ivar events: in their order; the first has number 1.
+    :ivar untold: those that were placed before the shard had events.
     """
 
     known: dict[str, OrderBook] = field(default_factory=dict)
     begun: dict[str, OrderBook] = field(default_factory=dict)
     events: list[EventBook] = field(default_factory=list)
+    untold: list[str] = field(default_factory=list)
 
     def begin(self, name: str, order: OrderBook) -> None:
         self.known[name] = self.begun[name] = order
@@ -121,6 +123,8 @@ class OrdersBook:
         order.held_until = ends_at
         if told:
             self._record(name, date, order.status, None, None)
+        else:
+            self.untold.append(name)
 
     def do(
         self,

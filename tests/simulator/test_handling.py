@@ -1,0 +1,25 @@
+"""The checker of what becomes of orders."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+
+from cartnet.simulator.checks.handling import check_ends
+from cartnet.simulator.checks.order_book import Bought, EventBook, OrderBook, OrdersBook
+from cartnet.workload.findings import Incorrect, Tally
+
+
+def test_cancelled_after_an_upgrade():
+    """Only an order from before there were events may begin with its cancellation."""
+    orders = OrdersBook()
+    orders.begin("old", OrderBook("ann", None, [("A", 1)]))
+    orders.finish("old", Bought(1, [("A", 1, 1)]), None, 0, told=False)
+    cancelled = EventBook("old", 1, "cancelled", None, None, "cancelled", None, None)
+    orders.events.append(cancelled)
+    check_ends(SimpleNamespace(orders=orders), Tally())
+
+    orders.events.append(cancelled._replace(order="new"))
+    with pytest.raises(Incorrect):
+        check_ends(SimpleNamespace(orders=orders), Tally())
