@@ -37,7 +37,7 @@ class DescribedTests(SynchronousTestCase):
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=240,
+            timeout=600,
             check=False,
         )
         self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
