@@ -244,13 +244,15 @@ class Run:
         if self.rollout is not None:
             raised = "S4 all groups speak the newest version"
             self._await(raised, RAISING_SECONDS_MAX, self._outdated)
+        equal = "S4 S8 O4 replicas are equal, no order is pending"
+        # Only then do the tables have what the last checkouts hold.
+        self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled, healed)
         self._await(
             "I3 I7 nothing is held that nobody pays, 2 s after its time",
             EXPIRING_SECONDS_MAX,
             partial(settling.held, self.cluster),
             self.cluster.world.clock.seconds() + settling.hold_seconds(self.cluster),
         )
-        equal = "S4 S8 O4 replicas are equal, no order is pending"
         self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled, healed)
         if self.crowd.wanted is not None:
             self.crowd.sell_out()

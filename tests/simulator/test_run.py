@@ -76,6 +76,10 @@ class RunTests(SynchronousTestCase):
         for seed in UPGRADED:
             assert_clean(seed, 0.1, former=source())
 
+    def test_hold_of_the_last_moment(self) -> None:
+        """A run waits for the end of a hold that was not yet in the tables."""
+        assert_clean(250, 0.25)
+
     def test_rare_paths(self) -> None:
         """What tells that a rare path was taken is what the product says there."""
         package = Path(cartnet.__file__).parent
