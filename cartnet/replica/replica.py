@@ -180,7 +180,7 @@ class Replica:
         if self._ended:
             return None
         known = is_damage(reason.value) or is_disk_trouble(reason)
-        if not (known or self._storage.unchecked):
+        if reason.check(StartError) or not (known or self._storage.unchecked):
             return reason
         self.failed_by(reason)
         return None

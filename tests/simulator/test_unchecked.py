@@ -7,7 +7,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.limits import FIRST_RECOUNT_APART_SECONDS, FIRST_RECOUNT_SECONDS
 from cartnet.replica import scrubber
+from cartnet.replica.membership import Membership
 from cartnet.simulator.cluster import SimulatedCluster
+from cartnet.storage.owner import StartError
 from tests.simulator.running import assert_clean
 
 NAMES = ("it0", "it1", "it2")
@@ -61,6 +63,19 @@ class UncheckedTests(SynchronousTestCase):
         self.cluster.run_for(CHECKED_SECONDS)
         self.assertEqual(self.said("and sound"), list(NAMES))
         self.assertEqual(self.cluster.replicas["it0"].term, term)
+
+    def test_refused_start(self) -> None:
+        """A wrong configuration ends the start, and is not taken for damaged rows."""
+
+        def refuse(*_: object) -> None:
+            raise StartError("the line lacks a -")
+
+        self.patch(Membership, "check_place", refuse)
+        self.cluster.kill("it0")
+        started = self.cluster._make("it0").start()
+        self.cluster.run_until(lambda: started.called, seconds_max=1)
+
+        self.failureResultOf(started, StartError)
 
     def test_no_office_before_the_check(self) -> None:
         self.check_late()
