@@ -22,6 +22,7 @@ Read in this order::
     catalogue_file.py  a shop's own file becomes the catalogue, and comes back
     catalogue_reading.py  it is read where nobody waits
     pictures.py   items' pictures, uploaded and served
+    retrying.py   the calls of an import or a download, across elections
     uploads.py    how large files may be that come in, and how many at once
     errors.py     errors as HTTP has them
     proxies.py    who asks behind a proxy, and how

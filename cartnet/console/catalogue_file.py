@@ -6,25 +6,21 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, get_args
 
 import msgspec
 
-from cartnet.calls.rates import Continuing
-from cartnet.checkout.waiting import pause
 from cartnet.console.answers import respond
 from cartnet.console.catalogue_reading import planned
 from cartnet.console.requests import (
-    Visitor,
     read_query,
     refuse_foreign,
-    session_of,
 )
+from cartnet.console.retrying import insist
 from cartnet.errors import Refused
-from cartnet.limits import SHEET_PATIENCE_SECONDS, SHEET_RETRY_SECONDS, STOCK_MAX
+from cartnet.limits import STOCK_MAX
 from cartnet.sheets.heads import columns_of
 from cartnet.sheets.money import Whole
 from cartnet.sheets.reading import Wishes
 from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.writing import DECIMALS, SEPARATORS, rows_of
 from cartnet.shop.answers import DescribedItem, DescribedItems, Imported, Staged
-from cartnet.wire.requests import Request
 from cartnet.wire.shown import shown
 
 if TYPE_CHECKING:
@@ -44,9 +40,6 @@ PARAMETERS: Final = ("name", "check", "columns", "stock", "prices", "replace")
 
 _LAST: Final = "\U0010ffff"
 """No article number comes behind it."""
-
-_PASSING: Final = ("unavailable", "overloaded", "timeout")
-"""What is refused for a moment: all that is asked for here may be repeated."""
 
 
 class CatalogueFile:
@@ -150,36 +143,6 @@ async def confirm_staff(
     :raises Refused: ``unauthenticated``, ``forbidden``; or nobody can tell.
     """
     await insist(calls, clock, request, "list_items", {"after": _LAST}, first=True)
-
-
-async def insist(
-    calls: Calls,
-    clock: IReactorTime,
-    request: HttpRequest,
-    call: str,
-    args: Mapping[str, Any],
-    *,
-    first: bool,
-) -> object:
-    """Ask, and ask again where that takes an election or two.
-
-    :param first: false where the request has made a call before, as staff.
-    """
-    caller = Visitor(request) if first else Continuing(Visitor(request))
-    asked = Request(
-        id=0,
-        call=call,
-        args=msgspec.Raw(msgspec.json.encode(args)),
-        session=session_of(request),
-    )
-    deadline = clock.seconds() + SHEET_PATIENCE_SECONDS
-    while True:
-        try:
-            return await calls.call(asked, caller)
-        except Refused as refused:
-            if refused.code not in _PASSING or clock.seconds() > deadline:
-                raise
-        await pause(clock, SHEET_RETRY_SECONDS)
 
 
 def _wishes(query: Mapping[str, str]) -> Wishes:

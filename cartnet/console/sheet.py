@@ -13,7 +13,6 @@ from twisted.internet.interfaces import IPushProducer
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
-from cartnet.console.catalogue_file import insist
 from cartnet.console.cells import Form
 from cartnet.console.requests import (
     Visitor,
@@ -21,6 +20,7 @@ from cartnet.console.requests import (
     refuse_foreign,
     session_of,
 )
+from cartnet.console.retrying import insist
 from cartnet.errors import Refused
 from cartnet.limits import (
     ORDERS_PER_SHEET_PAGE,
