@@ -166,6 +166,9 @@ ENTRIES_LOST_MAX: Final = 2 * REVISIONS_BEHIND_MAX
 ENTRIES_A_SECOND_MAX: Final = 100_000
 """No log grows faster. Times Unix time it has 15 digits until the year 2286."""
 
+ORDER_NUMBERS_SKIPPED_MIN: Final = 1_000
+"""So many a restore or recovery leaves out, however short the lost time was."""
+
 ORDERS_A_DAY_MAX: Final = 100_000
 """So many may have been placed and lost, each day."""
 

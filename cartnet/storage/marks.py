@@ -41,6 +41,8 @@ def inherit(database: Path) -> None:
     """Mark a database that is yet to be made, if one of its group beside it is marked.
 
     It may be that replica under another name: a line without its ``-`` shifts them.
+
+    :raises NotMarked: that cannot be done.
     """
     stem = database.stem.rstrip(digits)
     marked = {each.stem.rstrip(digits) for each in database.parent.glob(f"*{_SUFFIX}")}

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.limits import ENTRIES_LOST_MAX, ORDERS_A_DAY_MAX
+from cartnet.limits import ENTRIES_LOST_MAX, ORDER_NUMBERS_SKIPPED_MIN, ORDERS_A_DAY_MAX
 from cartnet.shop import catalogue, directory
 from cartnet.shop.commands import AssignShard
 from cartnet.shop.leaving import is_guest
@@ -64,12 +64,14 @@ def _group(inventory: GroupCopy) -> Group:
 def skip_numbers(inventory: GroupCopy, now: int, since: int | None = None) -> None:
     """Leave out the numbers that the orders of a lost time may have.
 
-    :param since: when that time began, in Unix seconds; by default at the last command.
+    :param now: in Unix seconds.
+    :param since: when that time began, likewise; by default at the last command.
     """
     objects = inventory.objects
     seconds = max(0, now - (since or _group(inventory).log_time or now))
     counts = objects.get(OrderCounts, 1) or OrderCounts()
-    gap = max(1_000, counts.numbers) + seconds * ORDERS_A_DAY_MAX // DAY_SECONDS
+    gap = max(ORDER_NUMBERS_SKIPPED_MIN, counts.numbers)
+    gap += seconds * ORDERS_A_DAY_MAX // DAY_SECONDS
     objects.put(replace(counts, numbers=counts.numbers + gap))
 
 
@@ -125,7 +127,16 @@ def _take(inventory: GroupCopy, shard_id: str, order: Order) -> str:
     short = ""
     for line in taking.lines:
         known = objects.get(Item, line.item)
-        item = known or Item(line.item, line.name, line.price, 0, 1, 0, 0, 0)
+        item = known or Item(
+            line.item,
+            line.name,
+            line.price,
+            stock=0,
+            removed=1,
+            revision=0,
+            initial_stock=0,
+            operator_changes=0,
+        )
         wanted = 0 if cancelled else line.quantity
         lacking = max(0, wanted - item.stock)
         sold = replace(

@@ -91,7 +91,11 @@ class LossTests(SynchronousTestCase):
         stands = self.files.checkout("ann", "s1", None)
         self.recover("it0")
 
-        self.assertGreater(self.value("it0", "SELECT numbers FROM order_counts"), 1_000)
+        lost_seconds = NOW - self.value("it0", "SELECT log_time FROM machine")
+        self.assertEqual(
+            self.value("it0", "SELECT numbers FROM order_counts"),
+            1_000 + lost_seconds * 100_000 // 86_400,
+        )
         self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
         # Former members are fenced only by a group of their own id.
         self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")

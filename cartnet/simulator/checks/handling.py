@@ -28,7 +28,7 @@ BECOMES: Final = {
 
 def check_ends(book: ShardBook, tally: Tally) -> None:
     """Each order is placed once, or cancelled, for good."""
-    known = dict.fromkeys(book.orders.untold, "placed")
+    known = dict.fromkeys(book.orders.before_events, "placed")
     for event in book.orders.events:
         before = known.get(event.order)
         tally.require(

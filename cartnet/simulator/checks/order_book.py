@@ -89,13 +89,13 @@ class OrdersBook:
     :ivar known: those that are placed or pending, by id, in the order begun.
     :ivar begun: likewise, with those that were refused.
     :ivar events: in their order; the first has number 1.
-    :ivar untold: those that were placed before the shard had events.
+    :ivar before_events: those that were placed before the shard had events.
     """
 
     known: dict[str, OrderBook] = field(default_factory=dict)
     begun: dict[str, OrderBook] = field(default_factory=dict)
     events: list[EventBook] = field(default_factory=list)
-    untold: list[str] = field(default_factory=list)
+    before_events: list[str] = field(default_factory=list)
 
     def begin(self, name: str, order: OrderBook) -> None:
         self.known[name] = self.begun[name] = order
@@ -124,7 +124,7 @@ class OrdersBook:
         if told:
             self._record(name, date, order.status, None, None)
         else:
-            self.untold.append(name)
+            self.before_events.append(name)
 
     def do(
         self,
