@@ -21,7 +21,7 @@ from cartnet.limits import (
     STAGED_ITEMS_MAX,
     TOKEN_DAYS_DEFAULT,
 )
-from cartnet.shop import commands, inventory_commands
+from cartnet.shop import answers, commands, inventory_commands
 from cartnet.shop.inventory_commands import TakeLine
 from cartnet.wire.forms import (
     OPERATOR,
@@ -187,28 +187,6 @@ class WatchInventory(Arguments, frozen=True):
     all: Flag = False
 
 
-class Contact(Arguments, frozen=True):
-    """Who gets an order."""
-
-    name: Line | None = None
-    email: Email | None = None
-    address: Address | None = None
-    phone: Line | None = None
-    note: Note | None = None
-
-
-class Checkout(Arguments, frozen=True):
-    expected_total: Total | None = None
-    version: Index | None = None
-    contact: (
-        Annotated[
-            Contact,
-            Meta(description="an object with name, email, address, phone or note"),
-        ]
-        | None
-    ) = None
-
-
 class ListOrders(Arguments, frozen=True):
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
     before: OrderId | None = None
@@ -363,6 +341,20 @@ def _check_lines(take: Any) -> None:
         msgspec.convert([[(line.item, line.quantity) for line in take.lines]], _Lines)
     except msgspec.ValidationError:
         raise ValueError("lines must be items and quantities") from None
+
+
+_contact = of(answers.Contact, name=Line, email=Email, address=Address, phone=Line)
+_contact.__doc__ = "Who gets an order."
+*_others, _last = _contact.__struct_fields__
+_ContactForm: Any = Annotated[
+    _contact, Meta(description=f"an object with {', '.join(_others)} or {_last}")
+]
+
+
+class Checkout(Arguments, frozen=True):
+    expected_total: Total | None = None
+    version: Index | None = None
+    contact: _ContactForm | None = None
 
 
 SetQuantity = of(commands.SetQuantity, quantity=QuantityOrNone)
