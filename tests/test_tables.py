@@ -17,7 +17,9 @@ from msgspec.structs import FieldInfo, fields
 from cartnet.console.definitions import CONSOLE_CALLS
 from cartnet.console.report import ClusterReport, EventKind
 from cartnet.console.routes import ROUTES, Route
-from cartnet.shop.answers import DescribedItem, Item, Order
+from cartnet.resources import resource
+from cartnet.shop.answers import Contact, DescribedItem, Item, Order
+from cartnet.topology.shop import ASKED
 from cartnet.wire import answers, definitions, forms
 from cartnet.wire.arguments import TRUSTED_FIELDS, described
 from cartnet.wire.call import Call
@@ -140,3 +142,19 @@ def test_events() -> None:
     """What is done to a replica is an event that the timeline's description has."""
     events = {VERBS[name].event or VERBS[name].past for name in CONTROLS}
     assert events <= set(get_args(EventKind))
+
+
+def keys_in(script: str) -> list[str]:
+    """The names in a script's table."""
+    text = (resource("web_console") / "js" / script).read_text("utf-8")
+    return re.findall(r'(?m)^  "?([\w-]+)"?: \{', text)
+
+
+def test_buttons() -> None:
+    """The operator's page shows all that is done to a replica, and nothing else."""
+    assert set(keys_in("operator/verbs.js")) == {*CONTROLS, "transfer"}
+
+
+def test_contact() -> None:
+    """A shop can ask for each field of a contact, and its page has an input for it."""
+    assert set(keys_in("shop/contact.js")) == {*ASKED} == {*Contact.__struct_fields__}

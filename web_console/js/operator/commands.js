@@ -2,8 +2,9 @@
 
 import { KeyedList, h, setText } from "../lib/dom.js";
 import { picture, stateLook } from "./pictures.js";
-import { Question, WORDS } from "./question.js";
+import { Question } from "./question.js";
 import { offered } from "./quorum.js";
+import { VERBS } from "./verbs.js";
 
 /** What is offered where chaos is off, and where it is not. */
 export const NO_CHAOS = "Pausing and isolating are off here: [admin] chaos = no.";
@@ -17,7 +18,7 @@ export function choices(model, name) {
   if (replica.state === "alive" && group.leader && group.leader !== name) {
     commands.unshift("transfer");
   }
-  return commands.map((command) => [command, WORDS[command][0]]);
+  return commands.map((command) => [command, VERBS[command].label]);
 }
 
 /** Buttons for what can be done to a replica, kept as they are while it stays so. */
@@ -34,7 +35,7 @@ export class CommandButtons {
           onask();
           new Question(model, command, this.name).open();
         },
-      }, picture(WORDS[command][1]), label);
+      }, picture(VERBS[command].icon), label);
       return { element: button, update() {} };
     });
   }

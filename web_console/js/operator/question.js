@@ -8,18 +8,7 @@ import { errorNotice } from "./error_notice.js";
 import { inDatabase } from "./model.js";
 import { quorumBar } from "./quorum_bar.js";
 import { effect, sentence, voters } from "./quorum.js";
-
-/** Each command's word and icon. */
-export const WORDS = {
-  kill: ["Kill", "cross"],
-  start: ["Start", "play"],
-  restart: ["Restart", "restart"],
-  pause: ["Pause", "pause"],
-  resume: ["Resume", "play"],
-  isolate: ["Isolate", "cut"],
-  heal: ["Heal", "link"],
-  transfer: ["Make leader", "crown"],
-};
+import { VERBS } from "./verbs.js";
 
 /** A dialog about `command` for the replica `name`. While it is open it says what would
  *  happen now: the cluster goes on changing.
@@ -30,7 +19,7 @@ export class Question {
 
   constructor(model, command, name) {
     Object.assign(this, { model, command, name });
-    const [label] = WORDS[command];
+    const { label } = VERBS[command];
     const leading = command === "transfer";
     this.title = leading ? `Make ${name} leader?` : `${label} ${name}?`;
     this.does = h("p", {});

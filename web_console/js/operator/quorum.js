@@ -1,17 +1,6 @@
 // What an action does to a group's majority, said before it is done.
 
-/** Commands that only a cluster with chaos allowed takes, beside those it always takes. */
-const CHAOS = ["pause", "resume", "isolate", "heal"];
-
-/** What a person can do to a replica in each state, the usual thing first. */
-const OFFERED = {
-  alive: ["restart", "kill", "pause", "isolate"],
-  dead: ["start"],
-  paused: ["resume", "restart", "kill"],
-  unreachable: ["heal", "restart", "kill", "start"],
-};
-
-const TAKEN_AWAY = ["kill", "pause", "isolate", "restart"];
+import { VERBS } from "./verbs.js";
 
 /** What stops for whom while a group has no majority. */
 const LOST = {
@@ -19,17 +8,6 @@ const LOST = {
   inventory: "nobody can check out and no stock can change until one is back",
   balancer: "nobody can register, and names not met before cannot log in, "
     + "until one is back",
-};
-
-const DOES = {
-  kill: "stops at once, as in a crash; it catches up when it is started again",
-  pause: "hangs: it keeps its connections and answers nothing",
-  isolate: "is cut off from everybody, without anybody being told",
-  restart: "stops and comes back at once; it catches up from the others",
-  start: "comes back and catches up from the others",
-  resume: "goes on where it hung",
-  heal: "can be reached again and catches up",
-  transfer: "becomes the leader in good order; writes wait for a moment",
 };
 
 /** What to call a group in a sentence: "it" would be another word. */
@@ -49,8 +27,9 @@ export function sentence(text) {
 
 /** The commands to offer for `replica`, given whether chaos is allowed. */
 export function offered(replica, chaos) {
-  const all = OFFERED[replica.state] ?? [];
-  return all.filter((command) => chaos || !CHAOS.includes(command));
+  return Object.entries(VERBS)
+    .filter(([, verb]) => verb.states.includes(replica.state) && (chaos || !verb.chaos))
+    .map(([command]) => command);
 }
 
 /** Say what `command` does to the group: sentences, and counts of the living.
@@ -60,17 +39,17 @@ export function offered(replica, chaos) {
 export function effect(command, replica, group) {
   const before = group.alive;
   const lives = replica.state === "alive";
-  const taken = TAKEN_AWAY.includes(command);
+  const { takes, does } = VERBS[command];
   let after = before;
   const vote = replica.role === "learner" || group.learners?.includes(replica.name) ? 0 : 1;
-  if (lives && taken) after -= vote;
+  if (lives && takes) after -= vote;
   else if (!lives && command !== "kill") after += vote;
   return {
     after,
     loses: before >= group.majority && after < group.majority,
-    does: `${replica.name} ${DOES[command]}.`,
+    does: `${replica.name} ${does}.`,
     quorum: quorum(command, group, before, after),
-    election: lives && taken && group.leader === replica.name && after >= group.majority
+    election: lives && takes && group.leader === replica.name && after >= group.majority
       ? `It leads ${groupName(group)}: another is elected, and what is asked of the group`
         + " waits that long."
       : "",
