@@ -107,7 +107,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
             seams.clock,
             configuration.topology,
             plan.replicas,
-            replicas.host,
+            replicas.assemble,
             read_log,
             logger,
             emptied=lambda why: process.emptied(why),
@@ -339,7 +339,7 @@ class Replicas:
         )
         self._recounts = DeferredLock()
 
-    def host(self, name: str) -> HostedReplica:
+    def assemble(self, name: str) -> HostedReplica:
         """Put together what is to run as ``name``.
 
         :raises StartError: its log file cannot be had.

@@ -35,12 +35,12 @@ class Event(msgspec.Struct, frozen=True):
     order: msgspec.Raw
 
 
-class _Found(msgspec.Struct):
+class _Orders(msgspec.Struct):
     orders: list[msgspec.Raw]
 
 
 _PARTS = msgspec.json.Decoder(Parts)
-_FOUND = msgspec.json.Decoder(_Found)
+_ORDERS = msgspec.json.Decoder(_Orders)
 _encode = msgspec.json.Encoder().encode
 
 
@@ -127,7 +127,7 @@ class OrderFeed:
                     self._ids.forget(group_id)
                     shard = None
             else:
-                found = _FOUND.decode(answer).orders
+                found = _ORDERS.decode(answer).orders
                 if found:
                     return found
         if shard is not None:

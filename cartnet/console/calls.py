@@ -229,7 +229,7 @@ class ConsoleCalls:
             await self._users.learn(asked)
             self._audit.note(asked, asked.request.session, refused.code)
             raise
-        lines = await self._cluster.log(asked.args.replica, asked.args.lines)
+        lines = await self._cluster.log_lines(asked.args.replica, asked.args.lines)
         return {"lines": lines}
 
 

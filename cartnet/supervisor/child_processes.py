@@ -257,7 +257,7 @@ class ChildProcesses:
         self._require_alive(name)
         return False
 
-    def log(self, name: str, lines: int) -> Deferred[list[str]]:
+    def log_lines(self, name: str, lines: int) -> Deferred[list[str]]:
         require_hosted(name, self.names)
         return self._read_log(name, lines)
 

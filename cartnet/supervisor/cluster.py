@@ -198,14 +198,14 @@ class Cluster:
         except msgspec.MsgspecError:
             raise Refused("timeout", f"{via} answered what is no status") from None
 
-    async def log(self, name: str, lines: int) -> list[str]:
+    async def log_lines(self, name: str, lines: int) -> list[str]:
         """Read the last lines of a replica's log, by the process that runs it.
 
         :raises Refused: ``not_found``, ``unavailable`` if no such process answers.
         """
         self._require(name)
         if name in self.here:
-            return await self._supervisor.log(name, lines)
+            return await self._supervisor.log_lines(name, lines)
         lives = await self._answer(name) is not None
         via = name if lives else await self._host_of(name)
         if via is None:

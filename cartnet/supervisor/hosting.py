@@ -112,7 +112,7 @@ class Supervisor(Protocol):
     def transfer(self, name: str, target: str) -> bool:
         """Have a leader begin to hand over to ``target``; False as for a fault."""
 
-    def log(self, name: str, lines: int) -> Deferred[list[str]]:
+    def log_lines(self, name: str, lines: int) -> Deferred[list[str]]:
         """Read the last lines of a replica's log, whether it lives or not."""
 
     def stop(self) -> Deferred[None]:

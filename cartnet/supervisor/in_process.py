@@ -264,7 +264,7 @@ class InProcess:
         replica.transfer(target)
         return True
 
-    def log(self, name: str, lines: int) -> Deferred[list[str]]:
+    def log_lines(self, name: str, lines: int) -> Deferred[list[str]]:
         require_hosted(name, self.names)
         return self._read_log(name, lines)
 
@@ -299,7 +299,7 @@ class InProcess:
             case "status":
                 return self.status(replica)
             case "log":
-                return {"lines": await self.log(replica, lines)}
+                return {"lines": await self.log_lines(replica, lines)}
             case "start" if via == replica:
                 self._later(lambda: self.start(replica))
             case "start":

@@ -98,9 +98,11 @@ class ChildProcessesTests(TestCase):
 
     async def test_log(self) -> None:
         """A child's log can be read though it is dead; a stranger's cannot."""
-        self.assertEqual(await self.children.log("s1r0", 5), ["the end of s1r0's log"])
+        self.assertEqual(
+            await self.children.log_lines("s1r0", 5), ["the end of s1r0's log"]
+        )
         with self.assertRaises(Refused):
-            await self.children.log("../s1r0", 5)
+            await self.children.log_lines("../s1r0", 5)
 
     async def test_kill_while_starting(self) -> None:
         """A child can be killed before it has started."""

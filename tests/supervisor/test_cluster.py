@@ -169,7 +169,7 @@ class ClusterTests(SynchronousTestCase):
 
     def test_logs(self) -> None:
         """A replica's log comes from its process, if that answers at all."""
-        read = self.cluster.log
+        read = self.cluster.log_lines
         self.assertEqual(self.done(read("lb0", 1)), ["lb0 says 9"])
         self.assertEqual(self.done(read("it0", 2)), ["it0 says 8", "it0 says 9"])
         self.done(self.there.supervisor.kill("s1r1"))
