@@ -1,4 +1,7 @@
-"""A cluster with a console, and a browser before it: one of each for all tests."""
+"""A cluster with a console, and a browser before it: one of each for all tests here.
+
+They end with the last of these: an idle cluster takes a tenth of a core.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +53,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
             pytest.param(name, id=pytest.HIDDEN_PARAM if name == "replicas" else name)
             for name in (marker.args if marker else ("replicas",))
         ]
-        metafunc.parametrize("cluster", engines, indirect=True, scope="session")
+        metafunc.parametrize("cluster", engines, indirect=True, scope="package")
 
 
 def launch(playwright: Playwright) -> Browser:
@@ -66,7 +69,7 @@ def launch(playwright: Playwright) -> Browser:
     )
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def chromium() -> Iterator[Browser]:
     with sync_playwright() as playwright:
         browser = launch(playwright)
@@ -74,7 +77,7 @@ def chromium() -> Iterator[Browser]:
         browser.close()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def cluster(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Cluster]:
@@ -91,7 +94,7 @@ def cluster(
         yield cluster
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def stocked(cluster: Cluster) -> Iterator[Shop]:
     """The shop's other side: its operator, and accounts that no other test has."""
     with cluster.operator() as operator:

@@ -10,7 +10,14 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
 
-from tests.browser.visits import Shop, Visits, log_in, violations, visiting
+from tests.browser.visits import (
+    UNREPLICATED,
+    Shop,
+    Visits,
+    log_in,
+    violations,
+    visiting,
+)
 from tests.system.clusters import Cluster, running
 
 TERMS = """[shop]
@@ -37,7 +44,7 @@ ROBIN = {
 def selling(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """A cluster whose shop sells on terms of its own."""
     folder = tmp_path_factory.mktemp("selling") / "cluster"
-    with running(folder, console=True, extra=TERMS) as cluster:
+    with running(folder, UNREPLICATED, console=True, extra=TERMS) as cluster:
         cluster.start_all()
         yield cluster
 

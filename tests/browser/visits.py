@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Literal
 
-from axe_playwright_python.sync_playwright import Axe
+from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from tests.system.clusters import Cluster
@@ -17,6 +17,9 @@ from tests.system.customers import Customer
 PASSWORD = "correct horse battery"
 WAIT_MS = 30_000
 """A busy machine is slow: what takes longer does not happen."""
+
+UNREPLICATED = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
+"""The groups of a cluster whose tests do nothing to replicas."""
 
 Theme = Literal["light", "dark"]
 
@@ -145,5 +148,9 @@ def log_in(page: Page, user: str, password: str = PASSWORD) -> None:
 
 def violations(page: Page) -> list[Any]:
     """What axe finds wrong with the page as it is now: rules, and where."""
-    found = Axe().run(page).response["violations"]
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE_SCRIPT)
+    found = page.evaluate(
+        "axe.run({ resultTypes: ['violations'] }).then((all) => all.violations)"
+    )
     return [(each["id"], [node["target"] for node in each["nodes"]]) for each in found]
