@@ -15,6 +15,7 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from queue import SimpleQueue
+from types import NoneType
 from typing import TYPE_CHECKING, Any, Final
 
 from twisted.enterprise import adbapi
@@ -73,6 +74,10 @@ def is_sound(version: tuple[int, ...]) -> bool:
     )
 
 
+def _null(_: None) -> None:
+    return None
+
+
 class ThreadedDisk:
     """Opens SQLite files, each connection in one thread of its own."""
 
@@ -85,6 +90,9 @@ class ThreadedDisk:
         """
         self._reactor = reactor
         self._module, self._sound = (module, sound) if module else library()
+        # Without an adapter the driver searches for one at each null that it binds, by
+        # way of two exceptions: fifty times what a number costs.
+        importlib.import_module(self._module).register_adapter(NoneType, _null)
         self._writers: dict[Path, ThreadWorker] = {}
         self._never = threading.Event()
 
