@@ -220,9 +220,9 @@ def _know_order(tables: Objects, order: str) -> None:
     index = index_in(order)
     if index is None:
         return
-    layout, ask = LAYOUTS[Order.__name__], tables.cursor.ask
+    layout, ask = LAYOUTS[Order], tables.cursor.ask
     kinds: tuple[Any, ...] = (Order, Hold, Payment)
-    asked = [ask(LAYOUTS[kind.__name__].find, (index,)) for kind in kinds]
+    asked = [ask(LAYOUTS[kind].find, (index,)) for kind in kinds]
     lines = ask(layout.find_lines, (index,))
     events = ask(f"SELECT * FROM order_events WHERE {order_events.OF_ORDER}", (index,))
     for kind, rows in zip(kinds, asked, strict=True):

@@ -31,14 +31,14 @@ NEXT: Final = 2**63 - 1
 _NUMBERED: Final = f"CASE {{}} WHEN {NEXT} THEN {_COUNTED} ELSE {{}} END"
 
 _COLUMNS: Final = {
-    LAYOUTS[Item.__name__].table: ("revision", _COUNTED),
-    LAYOUTS[OrderEvent.__name__].table: ("number", _NUMBERED.format(*2 * ["number"])),
-    LAYOUTS[Payment.__name__].table: ("event", _NUMBERED.format(*2 * ["event"])),
+    LAYOUTS[Item].table: ("revision", _COUNTED),
+    LAYOUTS[OrderEvent].table: ("number", _NUMBERED.format(*2 * ["number"])),
+    LAYOUTS[Payment].table: ("event", _NUMBERED.format(*2 * ["event"])),
 }
 """What has been counted when a row is written: the catalogue's revisions, and the
 events of a shard's orders."""
 
-_NOT_WRITTEN: Final = (LastOrder.__name__, OrderCounts.__name__)
+_NOT_WRITTEN: Final = (LastOrder, OrderCounts)
 """These would be in the way of each other: the database counts on without them."""
 
 
@@ -53,28 +53,28 @@ class Objects(Tables):
 
     def __init__(self, cursor: GroupCursor, group: Group) -> None:
         super().__init__(cursor)
-        self._known[(Group.__name__, 1)] = group
+        self.know(group)
 
     @override
     def search(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
         """Read the lines of all that is found at once: each read is a way there and
         back."""
-        layout = LAYOUTS[kind.__name__]
+        layout = LAYOUTS[kind]
         if layout.lines is None or len(layout.table.key) > 1:
             return super().search(kind, condition, *parameters)
         self.cursor.execute(
             f"SELECT * FROM {layout.table.name} WHERE {condition}", parameters
         )
         found = [layout.kind(*row) for row in self.cursor.fetchall()]
-        addresses = [layout.address(each) for each in found]
-        lines: dict[Any, list[Any]] = {key: [] for _, key in addresses}
+        known, keys = self._known[kind], list(map(layout.key, found))
+        lines: dict[Any, list[Any]] = {key: [] for key in keys}
         self.cursor.execute(_find_lines(layout), (list(lines),))
         for key, *line in self.cursor.fetchall():
             lines[key].append(layout.line(*line))
-        for address, each in zip(addresses, found, strict=True):
-            if self._known.get(address) is None:
-                self._known[address] = replace(each, lines=tuple(lines[address[1]]))
-        return [self._known[address] for address in addresses]
+        for key, each in zip(keys, found, strict=True):
+            if known.get(key) is None:
+                known[key] = replace(each, lines=tuple(lines[key]))
+        return [known[key] for key in keys]
 
     @override
     def write(self, cursor: Cursor, changes: Changes) -> None:

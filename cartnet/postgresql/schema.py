@@ -83,7 +83,7 @@ def _version(connection: Connection[Any], group: groups.Group) -> int:
 def _statements(group: groups.Group, version: int) -> Iterator[str]:
     """Make what a group's tables lack, whatever of it is there."""
     schema = f'"{group.name}"'
-    kinds = [LAYOUTS[kind.__name__] for kind in machine_for(group.kind).kinds]
+    kinds = [LAYOUTS[kind] for kind in machine_for(group.kind).kinds]
     tables = [table for each in kinds for table in (each.table, each.lines) if table]
     if not version:
         yield f"CREATE SCHEMA IF NOT EXISTS {schema}"

@@ -31,9 +31,6 @@ CONFLICT: Final = Refusal(
     "This key was used before with another call or other arguments; use a new key.",
 )
 
-_USED: Final = "keys used"
-"""With a username, the note that :func:`_used` returns."""
-
 _PRINT_BYTES: Final = 4
 
 _PRINTS_PER_OBJECT: Final = 32
@@ -82,10 +79,11 @@ def recall(tables: Tables, keyed: KeyedCall, now: int) -> Remembered | Refusal |
 
     A key that was used with another call or other arguments is a ``conflict``.
     """
-    used = tables.notes.get((_USED, keyed.username))
-    if used is not None and keyed.fingerprint not in used[1]:
+    used = tables.keys_used.get(keyed.username)
+    # Not `in`, which first takes it for a number, at the cost of an exception.
+    if used is not None and used[1].find(keyed.fingerprint) < 0:
         return None
-    key = tables.get(Key, keyed.username, keyed.key)
+    key = tables.get(Key, (keyed.username, keyed.key))
     if key is None or now - key.remembered_at >= KEY_SECONDS_MAX:
         return None
     if key.call != keyed.call or key.arguments != keyed.arguments:
@@ -118,12 +116,12 @@ def remember(
         outcome if isinstance(outcome, int) else None,
         _encoded(outcome) if type(outcome) is Refusal else None,
     )
-    if keyed.fingerprint in prints:
+    if prints.find(keyed.fingerprint) >= 0:
         tables.put(new)  # An older one may have lapsed unnoticed.
     else:
         tables.add(new)
     prints = (prints + keyed.fingerprint)[-_PRINT_BYTES * KEYS_PER_USER_MAX :]
-    tables.note((_USED, keyed.username), (number, prints))
+    tables.note(keyed.username, (number, prints), tables.keys_used)
     surplus = number - KEYS_PER_USER_MAX
     if surplus > 0:
         # As long as fewer objects are unwritten than a user has keys, it is written.
@@ -141,7 +139,7 @@ def refuse(
     tables: Tables, username: str, key: str, order_index: int, refusal: Refusal
 ) -> None:
     """Let the key of a checkout that was undone answer with its refusal from now on."""
-    found = tables.get(Key, username, key)
+    found = tables.get(Key, (username, key))
     if found is not None and found.order_index == order_index:
         undone = msgspec.structs.replace(
             found, order_index=None, refusal=_encoded(refusal)
@@ -159,7 +157,7 @@ def forget_lapsed(tables: Tables, now: int) -> None:
         if now - key.remembered_at < KEY_SECONDS_MAX:
             break
         if _used(tables, key.username)[0] == key.number:
-            tables.note((_USED, key.username), (0, b""))  # They begin anew.
+            tables.note(key.username, (0, b""), tables.keys_used)  # They begin anew.
         tables.remove(key)
     left = tables.select(Key, oldest, 1)
     # None lapses before that: those to come are younger.
@@ -171,7 +169,8 @@ def forget_user(tables: Tables, username: str) -> None:
     """Drop all of a user's keys: there is no such user any more."""
     for key in tables.select(Key, "username = ?", username):
         tables.remove(key)
-    tables.note((_USED, username), (0, b""))  # Whoever is called that next begins anew.
+    # Whoever is called that next begins anew.
+    tables.note(username, (0, b""), tables.keys_used)
 
 
 def read_ahead(tables: Tables, username: str) -> int:
@@ -185,7 +184,7 @@ def _used(tables: Tables, username: str) -> tuple[int, bytes]:
 
     So a few bytes a key tell of nearly every new key that it is new.
     """
-    used: tuple[int, bytes] | None = tables.notes.get((_USED, username))
+    used = tables.keys_used.get(username)
     if used is None:
         # Whoever changes the user's keys asks for this first: they are as written.
         tables.cursor.execute(
@@ -196,7 +195,7 @@ def _used(tables: Tables, username: str) -> tuple[int, bytes]:
         rows = tables.cursor.fetchall()
         prints = b"".join([_fingerprint(key) for _, key in rows])
         used = (rows[-1][0] if rows else 0, prints)
-        tables.note((_USED, username), used)
+        tables.note(username, used, tables.keys_used)
         tables.held += 1 + len(rows) // _PRINTS_PER_OBJECT
     return used
 
@@ -210,7 +209,7 @@ def know(
 ) -> None:
     """Take the numbers of a user's last key, and of one of them, from who has them."""
     prints = b"" if key is None or number is None else _fingerprint(key)
-    tables.note((_USED, username), (last, prints))
+    tables.note(username, (last, prints), tables.keys_used)
 
 
 def _encoded(refusal: Refusal) -> str:

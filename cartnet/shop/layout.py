@@ -214,7 +214,7 @@ TABLES: Final[dict[str, Table]] = {}
 class Layout:
     """How one kind of object lies in tables.
 
-    :ivar key: the fields by which an object is found.
+    :ivar key: returns what an object is found by: a field, or a tuple of several.
     :ivar always: there is one from the start, with its defaults.
     :ivar kept: whether an object stays in memory once it has been written, or (None)
         the knowledge that there is none.
@@ -223,22 +223,16 @@ class Layout:
 
     kind: Any
     table: Table
+    key: Callable[[Any], Any]
     always: bool
     kept: bool | Callable[[Any], bool]
     line: Any = None
     lines: Table | None = None
     ordered_by: str = ""
 
-    @cached_property
-    def address(self) -> Callable[[Any], Row]:
-        """Where an object is in memory: its kind's name and its key.
-
-        Not the kind: Python would search all of these for cycles, again and again.
-        """
-        name, key = self.kind.__name__, attrgetter(*self.table.key)
-        if len(self.table.key) == 1:
-            return lambda found: (name, key(found))
-        return lambda found: (name, *key(found))
+    def key_columns(self, key: Any) -> Row:
+        """Return an object's key as the values of its columns."""
+        return key if len(self.table.key) > 1 else (key,)
 
     @cached_property
     def find(self) -> str:
@@ -268,8 +262,8 @@ class Layout:
         return attrgetter(self.lines.key[-1])
 
 
-LAYOUTS: Final[dict[str, Layout]] = {}
-"""How each kind of object lies in tables, by the kind's name."""
+LAYOUTS: Final[dict[type, Layout]] = {}
+"""How each kind of object lies in tables."""
 
 
 def stored(
@@ -305,9 +299,8 @@ def stored(
             line_key = (*key, rest[0].name)
             line_table = Table(lines, (*head, *rest), line_key, line_key)
             TABLES[lines] = line_table
-        assert kind.__name__ not in LAYOUTS, "kinds are told apart by their names"
-        LAYOUTS[kind.__name__] = Layout(
-            kind, table, always, kept, line, line_table, ordered_by
+        LAYOUTS[kind] = Layout(
+            kind, table, attrgetter(*key), always, kept, line, line_table, ordered_by
         )
         return kind
 
@@ -339,7 +332,7 @@ def _columns(kind: Any) -> tuple[Column, ...]:
 def create(cursor: Cursor, kinds: Iterable[Any]) -> None:
     """Make the tables of some kinds of objects where they are missing."""
     for kind in kinds:
-        layout = LAYOUTS[kind.__name__]
+        layout = LAYOUTS[kind]
         layout.table.create(cursor)
         if layout.lines is not None:
             layout.lines.create(cursor)

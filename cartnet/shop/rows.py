@@ -9,8 +9,8 @@ from msgspec.structs import astuple
 
 from cartnet.shop.layout import LAYOUTS, Layout, Row, Table
 
-Changes = dict[str, list[tuple[Any, Any]]]
-"""What objects were and what they are, by their kind's name; None is none."""
+Changes = dict[type, list[tuple[Any, Any]]]
+"""What objects were and what they are, by their kind; None is none."""
 
 
 class Difference:
@@ -62,12 +62,15 @@ def _of_lines(
 ) -> Difference:
     rows, name = Difference(table), layout.line_name
     for old, new in changed:
-        key = layout.address(old or new)[1:]
+        key = layout.key_columns(layout.key(old or new))
         old_lines = () if old is None else old.lines
         lines = () if new is None else new.lines
         if lines[: len(old_lines)] == old_lines:  # As after most adds.
             for line in lines[len(old_lines) :]:
                 rows.added.append(key + astuple(line))
+            continue
+        if not lines:
+            rows.removed += [key + astuple(line) for line in old_lines]
             continue
         before = {name(line): line for line in old_lines}
         for line in lines:

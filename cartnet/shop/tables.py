@@ -19,12 +19,15 @@ from cartnet.shop.rows import Changes, differences
 from cartnet.shop.state import Cart
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
 
     from cartnet.seams import Cursor
 
 S = TypeVar("S", bound=msgspec.Struct)
 T = TypeVar("T")
+
+_ByKind = dict[type, dict[Any, Any]]
+"""Objects by kind and key; None where a key is known to have none."""
 
 _MISSING: Final = object()
 
@@ -43,6 +46,7 @@ class Tables:
     :ivar change: of the digest, by all that has been flushed.
     :ivar notes: what a machine has worked out of its tables, by whatever key; forgotten
         along with the objects. Change them by :meth:`note`.
+    :ivar keys_used: the notes of :mod:`~cartnet.shop.keys`, by username.
     :ivar held: how many lines of objects, and notes, are in memory; about.
     :ivar generation: counts how often all was forgotten.
     """
@@ -51,43 +55,51 @@ class Tables:
         self.cursor = cursor
         self.change = 0
         self.notes: dict[Any, Any] = {}
-        self._known: dict[Row, Any] = {}
+        self.keys_used: dict[str, tuple[int, bytes]] = {}
+        self._known: _ByKind = {kind: {} for kind in LAYOUTS}
         self.held = self.generation = 0
-        self._before: dict[Row, Any] = {}
+        self._before: _ByKind = defaultdict(dict)
         self._widths: dict[str, int] = {}
         # What an attempt has assigned, with what was there before.
         self._undo: list[tuple[dict[Any, Any], Any, Any]] | None = None
 
-    def get(self, kind: type[S], *key: Any) -> S | None:
-        """Return the object of a key, or ``None``."""
+    def get(self, kind: type[S], key: Any) -> S | None:
+        """Return the object of a key, or ``None``; several fields come as a tuple."""
         found: S | None
         try:
-            found = self._known[kind.__name__, *key]
+            found = self._known[kind][key]
         except KeyError:
-            found = self._read((kind.__name__, *key))
+            found = self._read(kind, key)
         return found
 
     def put(self, new: msgspec.Struct) -> None:
         """Keep an object, in place of any of its key."""
-        self._change(LAYOUTS[type(new).__name__].address(new), new)
+        kind = type(new)
+        known, key = self._known[kind], LAYOUTS[kind].key(new)
+        old = known[key] if key in known else self._read(kind, key)
+        if self._undo is not None:
+            self._undo.append((known, key, old))
+        self._before[kind].setdefault(key, old)
+        known[key] = new
 
     def add(self, new: msgspec.Struct) -> None:
         """Keep an object whose key is known to have none."""
-        address = LAYOUTS[type(new).__name__].address(new)
-        self._known.setdefault(address, None)
-        self._change(address, new)
-
-    def know(self, found: msgspec.Struct) -> None:
-        """Take an object that somebody else has read."""
-        self._known[LAYOUTS[type(found).__name__].address(found)] = found
-
-    def know_none(self, kind: type[msgspec.Struct], *key: Any) -> None:
-        """Take it from somebody else that a key has no object."""
-        self._known[(kind.__name__, *key)] = None
+        kind = type(new)
+        self._known[kind].setdefault(LAYOUTS[kind].key(new), None)
+        self.put(new)
 
     def remove(self, old: msgspec.Struct) -> None:
         """Drop the object of this one's key."""
-        self._change(LAYOUTS[type(old).__name__].address(old), None)
+        self.put(old)
+        self.know_none(type(old), LAYOUTS[type(old)].key(old))
+
+    def know(self, found: msgspec.Struct) -> None:
+        """Take an object that somebody else has read."""
+        self._known[type(found)][LAYOUTS[type(found)].key(found)] = found
+
+    def know_none(self, kind: type[msgspec.Struct], key: Any) -> None:
+        """Take it from somebody else that a key has no object."""
+        self._known[kind][key] = None
 
     def note(self, key: Any, value: Any, among: dict[Any, Any] | None = None) -> None:
         """Put something into the notes, or into a dict that is one of them."""
@@ -124,7 +136,7 @@ class Tables:
     def search(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
         """Do as :meth:`select` where nothing that it could find has changed since the
         last flush: that costs no writing."""
-        layout = LAYOUTS[kind.__name__]
+        layout = LAYOUTS[kind]
         self.cursor.execute(
             f"SELECT * FROM {layout.table.name} WHERE {condition}", parameters
         )
@@ -133,7 +145,7 @@ class Tables:
     @property
     def unwritten(self) -> int:
         """How many objects have changed since the last flush."""
-        return len(self._before)
+        return _count(self._before)
 
     def flush(self) -> None:
         """Write what has changed since the last time."""
@@ -147,20 +159,22 @@ class Tables:
 
         Until that is done, nobody may read these tables.
         """
-        changes: Changes = defaultdict(list)
-        known, before, self._before = self._known, self._before, {}
-        for address, old in before.items():
-            layout, new = LAYOUTS[address[0]], known[address]
-            if new is not old:
-                changes[address[0]].append((old, new))
+        changes: Changes = {}
+        before, self._before = self._before, defaultdict(dict)
+        for kind, former in before.items():
+            layout, known = LAYOUTS[kind], self._known[kind]
             kept = layout.kept
-            if kept is not True and (kept is False or not kept(new)):
-                new = None
-                del known[address]
+            present = map(known.get if kept else known.pop, former)
+            pairs = list(zip(former.values(), present, strict=True))
+            if changed := [pair for pair in pairs if pair[0] is not pair[1]]:
+                changes[kind] = changed
+            if callable(kept):
+                for key in former:
+                    if not kept(known[key]):
+                        del known[key]
             if layout.lines is not None:
-                self.held += len(new.lines) if new is not None else 0
-                self.held -= len(old.lines) if old is not None else 0
-        if len(self._known) + self.held > OBJECTS_KEPT_MAX:
+                self.held += _lines(map(known.get, former)) - _lines(former.values())
+        if _count(self._known) + self.held > OBJECTS_KEPT_MAX:
             self.forget()
         return changes
 
@@ -183,56 +197,51 @@ class Tables:
         It must have seen all that was flushed when :attr:`generation` became what it
         is. Whatever has changed since is in memory, and stays as it is there.
         """
-        for address, found in read._known.items():
-            if len(self._known) + self.held >= OBJECTS_KEPT_MAX // 2:
-                return
-            if found is None and address[0] != Cart.__name__:
-                continue  # Anybody can make up sessions and items, but not users.
-            if LAYOUTS[address[0]].kept is True and address not in self._known:
-                self._known[address] = found
-                self.held += len(getattr(found, "lines", ()))
+        room = OBJECTS_KEPT_MAX // 2 - _count(self._known)
+        for kind, objects in read._known.items():
+            known = self._known[kind]
+            if LAYOUTS[kind].kept is not True:
+                continue
+            for key, found in objects.items():
+                if self.held >= room:
+                    return
+                # Anybody can make up sessions and items, but not users.
+                if key not in known and (found is not None or kind is Cart):
+                    known[key] = found
+                    room -= 1
+                    self.held += len(getattr(found, "lines", ()))
 
     def forget(self) -> None:
         """Read all anew from now on: somebody else has changed the tables, perhaps."""
         assert not self._before, "flushed first"
         self.generation += 1
-        self._known.clear()
+        for known in self._known.values():
+            known.clear()
         self.held = 0
         self._widths.clear()
         self.notes.clear()
+        self.keys_used.clear()
 
-    def _change(self, address: Row, new: Any) -> None:
-        known = self._known
-        try:
-            old = known[address]
-        except KeyError:
-            old = self._read(address)
-        if self._undo is not None:
-            self._undo.append((known, address, old))
-        self._before.setdefault(address, old)
-        known[address] = new
-
-    def _read(self, address: Row) -> Any:
-        layout = LAYOUTS[address[0]]
-        self.cursor.execute(layout.find, address[1:])
+    def _read(self, kind: type, key: Any) -> Any:
+        layout = LAYOUTS[kind]
+        self.cursor.execute(layout.find, layout.key_columns(key))
         row = self.cursor.fetchone()
         if row is None:
-            self._known[address] = None
+            self._known[kind][key] = None
             return None
         return self._made(layout, row)
 
     def _made(self, layout: Layout, row: Row) -> Any:
         made = layout.kind(*row)
-        address = layout.address(made)
-        known = self._known.get(address)
-        if known is not None:
-            return known
+        known, key = self._known[layout.kind], layout.key(made)
+        if known.get(key) is not None:
+            return known[key]
         if layout.lines is not None:
-            self.cursor.execute(layout.find_lines, address[1:])
+            self.cursor.execute(layout.find_lines, layout.key_columns(key))
             lines = tuple([layout.line(*line) for line in self.cursor.fetchall()])
             made = msgspec.structs.replace(made, lines=lines)
             self.held += len(lines)
-        self._known[address] = made
+        known[key] = made
         return made
 
     def _width(self, cursor: Cursor, table: Table) -> int:
@@ -263,9 +272,18 @@ class Memory(Tables):
     def __init__(self, tables: Tables) -> None:
         self._known = tables._known
         self.notes = tables.notes
+        self.keys_used = tables.keys_used
 
     def __getattr__(self, name: str) -> NoReturn:
         raise NotInMemory(name)
+
+
+def _count(objects: _ByKind) -> int:
+    return sum(map(len, objects.values()))
+
+
+def _lines(objects: Iterable[Any]) -> int:
+    return sum([len(each.lines) for each in objects if each is not None])
 
 
 def _batches(rows: list[Row]) -> Iterator[tuple[int, list[Any]]]:

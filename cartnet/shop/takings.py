@@ -156,7 +156,7 @@ def _decided(
     """Return the decision that is remembered for an order."""
     taking = None
     if order_index <= _last_taken(tables, group_id):
-        taking = tables.get(Taking, group_id, order_index)
+        taking = tables.get(Taking, (group_id, order_index))
     if taking is not None:
         lines = tuple(
             [OrderLine(ln.item, ln.name, ln.quantity, ln.price) for ln in taking.lines]
@@ -238,10 +238,10 @@ def take_back(
     tables: Tables, index: int, now: int, command: TakeBack
 ) -> Nothing | Refusal:
     """Put an order's lines back into stock, however often it is asked for."""
-    taking = tables.get(Taking, command.group_id, command.index)
+    taking = tables.get(Taking, (command.group_id, command.index))
     if taking is None:
         return NOT_TAKEN
-    if tables.get(Return, command.group_id, command.index) is None:
+    if tables.get(Return, (command.group_id, command.index)) is None:
         tables.add(Return(command.group_id, command.index, group.date(tables, now)))
         catalogue.take_back(
             tables, index, [(line.item, line.quantity) for line in taking.lines]

@@ -245,7 +245,7 @@ def _write(tables: Any, group: Group, writer: Writer) -> None:
 def tables_of(group: Group) -> Iterator[Table]:
     """Give the definitions of a group's tables."""
     for kind in machine_for(group.kind).kinds:
-        layout = LAYOUTS[kind.__name__]
+        layout = LAYOUTS[kind]
         yield layout.table
         if layout.lines is not None:
             yield layout.lines

@@ -39,7 +39,7 @@ class GroupCopy:
     def tables(self) -> Iterator[Table]:
         """The definitions of all there are."""
         for kind in self._machine.kinds:
-            layout = LAYOUTS[kind.__name__]
+            layout = LAYOUTS[kind]
             yield layout.table
             if layout.lines is not None:
                 yield layout.lines

@@ -75,7 +75,7 @@ def undo(inventory: GroupCopy, taking: Taking) -> None:
     """Put back what was taken, unless it is back, and forget the order."""
     order = taking.group_id, taking.order_index
     inventory.apply(TakeBack(*order))
-    returned = inventory.objects.get(Return, *order)
+    returned = inventory.objects.get(Return, order)
     assert returned is not None, "it has been taken back"
     inventory.objects.remove(returned)
     inventory.objects.remove(taking)

@@ -106,7 +106,7 @@ def mend_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
             shard.index,
         )
         for index in sorted(taken - shard.column("SELECT log_index FROM orders")):
-            taking = inventory.objects.get(Taking, shard_id, index)
+            taking = inventory.objects.get(Taking, (shard_id, index))
             assert taking is not None, "it has just been found"
             undo(inventory, taking)
             said.append(f"{_named(taking)} is lost: its items are back in stock")

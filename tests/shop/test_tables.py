@@ -102,7 +102,7 @@ class ModelTests(TablesCase):
                     self.tables.remove(shelf)
                     expected.pop(key, None)
                 case "get":
-                    self.assertEqual(self.tables.get(Shelf, *key), expected.get(key))
+                    self.assertEqual(self.tables.get(Shelf, key), expected.get(key))
                 case "select":
                     found = self.tables.select(Shelf, "room = ?", shelf.room)
                     there = [s for s in expected.values() if s.room == shelf.room]
@@ -151,7 +151,7 @@ class UnitTests(TablesCase):
         self.tables.flush()
 
         self.assertEqual(self.tables.notes, {})
-        self.assertEqual(self.tables.get(Shelf, "x", 3), Shelf("x", 3))
+        self.assertEqual(self.tables.get(Shelf, ("x", 3)), Shelf("x", 3))
 
     def test_lines_count(self) -> None:
         """Lines take room too, for as long as they are there."""

@@ -20,7 +20,7 @@ changed = msgspec.structs.replace
 @mutant("M92", "stock goes back as often as it is asked for")
 def _(replace: Replace) -> None:
     def take_back(tables: Any, index: int, now: int, command: Any) -> Any:
-        known = tables.get(state.Return, command.group_id, command.index)
+        known = tables.get(state.Return, (command.group_id, command.index))
         if known is not None:
             tables.remove(known)
         return former(tables, index, now, command)

@@ -181,7 +181,7 @@ def _(replace: Replace) -> None:
 @mutant("M72", "a key is answered for, whatever its arguments are now")
 def _(replace: Replace) -> None:
     def recall(tables: Any, keyed: Any, now: int) -> Any:
-        key = tables.get(state.Key, keyed.username, keyed.key)
+        key = tables.get(state.Key, (keyed.username, keyed.key))
         if key is not None:
             keyed = changed(keyed, call=key.call, arguments=key.arguments)
         return former(tables, keyed, now)

@@ -156,9 +156,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M89", "what is not in memory is taken for what never was")
 def _(replace: Replace) -> None:
-    def read(self: Any, address: Any) -> Any:
-        always = LAYOUTS[address[0]].always  # Without these no replica would start.
-        return former(self, address) if always else None
+    def read(self: Any, kind: type, key: Any) -> Any:
+        always = LAYOUTS[kind].always  # Without these no replica would start.
+        return former(self, kind, key) if always else None
 
     former = replace(Tables, "_read", read)
 
@@ -179,7 +179,7 @@ def _(replace: Replace) -> None:
 @mutant("M110", "keys that have left memory are forgotten")
 def _(replace: Replace) -> None:
     def recall(tables: Any, keyed: Any, now: int) -> Any:
-        if tables.generation and (keys._USED, keyed.username) not in tables.notes:
+        if tables.generation and keyed.username not in tables.keys_used:
             return None
         return former(tables, keyed, now)
 
