@@ -29,6 +29,7 @@ from cartnet.shop.commands import Decision, ExpireOrder, FinishCheckout, FinishR
 from cartnet.shop.group import time_at
 from cartnet.shop.inventory_commands import Take, TakeBack
 from cartnet.shop.machine import group_id
+from cartnet.shop.state import LastOrder
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -132,6 +133,7 @@ class Coordinator:
         self._turns = Turns(SETTLEMENTS_AT_ONCE_MAX)
         self._group_id: str | None = None
         self._finished_index = 0
+        self._surveyed: _Survey | None = None
         self._decided_at: float | None = None
 
     @property
@@ -220,12 +222,15 @@ class Coordinator:
         """Take up every order that is pending, or whose stock is to go back."""
         # What this replica has applied is enough: it holds all that former leaders
         # began, and to take up a finished order again does no harm.
-        now = self._store.now()
+        now, last = self._store.now(), self._surveyed
         # Nothing else bounds a stale read, which waits for the disk.
-        reading = self._store.read(lambda tables: _survey(tables, now), stale=True)
+        reading = self._store.read(
+            lambda tables: _survey(tables, now, last), stale=True
+        )
         survey = await within(self._clock, self._request_timeout, reading, _late)
         if not self._leads:
             raise DeposedError
+        self._surveyed = survey
         self._group_id, self._finished_index = survey.group_id, survey.finished_index
         for begun in survey.pending:
             if _way(begun) not in self._settlements:
@@ -342,16 +347,34 @@ def _late() -> Refused:
 
 @dataclass(frozen=True)
 class _Survey:
+    """What was found.
+
+    :ivar last_order: each checkout that begins, and each new hold, changes it.
+    :ivar due_at: the log time at which the next hold ends.
+    """
+
     group_id: str | None
     finished_index: int
     pending: tuple[CheckoutBegun, ...]
     returning: tuple[ReturnBegun, ...]
+    last_order: LastOrder | None
+    due_at: int
 
 
-def _survey(tables: Tables, now: int) -> _Survey:
+def _survey(tables: Tables, now: int, last: _Survey | None) -> _Survey:
+    time, last_order = time_at(tables, now), tables.get(LastOrder, 1)
+    if (
+        last is not None
+        and (last.group_id, last.last_order) == (group_id(tables), last_order)
+        and not last.pending
+        and time < last.due_at
+    ):
+        return last  # A search would have the tables written first, for nothing.
     return _Survey(
         group_id(tables),
         orders.finished_index(tables),
         orders.pending(tables),
-        orders.returning(tables, time_at(tables, now)),
+        orders.returning(tables, time),
+        last_order,
+        orders.next_hold_end(tables),
     )

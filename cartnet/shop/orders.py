@@ -109,6 +109,12 @@ def returning(tables: Tables, now: int) -> tuple[ReturnBegun, ...]:
     return tuple([ReturnBegun(order.order_id, order.log_index) for order in found])
 
 
+def next_hold_end(tables: Tables) -> int:
+    """Return the log time from which on some order is :func:`returning`, if ever."""
+    first = tables.select(state.Hold, "TRUE ORDER BY ends_at LIMIT 1")
+    return first[0].ends_at if first else INDEX_MAX
+
+
 def unpaid(tables: Tables, username: str) -> Counter[str]:
     """Return how much of each item is held for somebody who has not paid yet."""
     held: Counter[str] = Counter()
