@@ -295,8 +295,8 @@ READS_WAITING_MAX: Final = 8_192
 PROPOSAL_BYTES_MAX: Final = 256 * 1024
 """A larger command is ``too_large``."""
 
-INBOX_MESSAGES_MAX: Final = 4_096
-"""Peer messages waiting in one replica; more are dropped, Raft repeats itself."""
+COMMITS_UNTOLD_MAX: Final = 64
+"""Followers hear of so many committed entries at once; of fewer after a tick."""
 
 CACHE_ENTRIES_MAX: Final = 16_384
 CACHE_BYTES_MAX: Final = 8 * 1024 * 1024
@@ -344,8 +344,20 @@ OBJECTS_UNWRITTEN_MAX: Final = 16_384
 """Objects changed in memory before the tables follow within a transaction that applies
 entries; what is applied at once waits for its ticks."""
 
-UNFLUSHED_TICKS_MAX: Final = 20
-"""For so long the tables may be behind what was applied."""
+UNFLUSHED_TICKS_MAX: Final = 80
+UNFLUSHED_QUIET_TICKS_MAX: Final = 20
+"""For so long the tables may be behind what was applied; once nothing more is, for the
+second."""
+
+FLUSH_TURNS: Final = 3
+FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
+"""Members write their tables in so many turns, so that a majority's logs are free
+meanwhile. A turn is longer for more entries."""
+
+AHEAD_ENTRIES_MAX: Final = 8_192
+AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
+"""Entries that a replica applies ahead of its own disk, since a majority's have them,
+and the log in its memory meanwhile; beyond either, entries wait for that disk."""
 
 DIGEST_ENTRIES: Final = 1_024
 DIGEST_ENTRIES_BATCHED: Final = 4_096

@@ -134,10 +134,10 @@ class Follower:
     def _heard(self, leader: str) -> None:
         """A message of the current term's leader has come."""
         assert self.leader in (None, leader), "a term has one leader"
-        if self.leader is None:
+        if self.leader is None or self.ticks_waited:
             self.leader = leader
+            self._wait_again()
         self._put_off.clear()
-        self._wait_again()
 
     def _wait_again(self) -> None:
         self.ticks_waited = 0
@@ -162,7 +162,7 @@ class Follower:
         match_index = sent.previous_index + len(sent.entries)
         for at, entry in enumerate(sent.entries):
             assert entry.index == sent.previous_index + at + 1, "they follow each other"
-            if log.holds(entry.index, entry.term):
+            if entry.index <= log.last_index and log.holds(entry.index, entry.term):
                 continue
             if entry.index <= raft.commit_index:
                 raft.contradicted_at = entry.index

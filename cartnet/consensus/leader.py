@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from operator import attrgetter
 from typing import TYPE_CHECKING, assert_never
 
 from cartnet.consensus.messages import (
@@ -23,13 +24,16 @@ from cartnet.consensus.messages import (
     TimeoutNow,
 )
 from cartnet.consensus.preference import HandOver
-from cartnet.consensus.progress import Mode, Progress
+from cartnet.consensus.progress import Progress
 from cartnet.consensus.quorum import majority, reached_by_majority
 from cartnet.consensus.reads import Reads
-from cartnet.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX
+from cartnet.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, COMMITS_UNTOLD_MAX
 
 if TYPE_CHECKING:
     from cartnet.consensus.raft import Raft
+
+_MATCH_INDEX = attrgetter("match_index")
+_ACKED_ROUND = attrgetter("acked_round")
 
 
 class Leader:
@@ -60,6 +64,7 @@ class Leader:
         self._round = 0
         self._ticks_to_heartbeat = 0
         self._tells_commits = False
+        self._told_index = 0
         self._last_append = AppendEntries(raft.term, 0, 0, 0)
         self.first_index = next_index
 
@@ -69,8 +74,12 @@ class Leader:
         """Send what has come together since the last time: appends, commits, reads."""
         if self.reads and not self.reads.round_under_way and self.may_read:
             self._heartbeat()
+        last_index = self.raft.log.last_index
         for voter in self.raft.others:
-            self._replicate(voter)
+            progress = self.progress[voter]
+            has_all = progress.next_index > last_index and progress.mode == "streaming"
+            if self._tells_commits or not has_all:
+                self._replicate(voter, progress, last_index)
         self._tells_commits = False
         if self.handing_over_to is not None:
             self._continue_hand_over(self.handing_over_to)
@@ -115,6 +124,7 @@ class Leader:
     def tick(self) -> None:
         raft = self.raft
         self._tells_commits = True
+        self._told_index = raft.commit_index
         for voter in raft.others:
             self.progress[voter].tick(raft.ticks.election)
         heard = self._heard()
@@ -180,7 +190,8 @@ class Leader:
         progress.ticks_unheard = 0
         match message:
             case AppendEntriesReply(rejected_index=None):
-                if progress.matched(message.match_index):
+                index = message.match_index
+                if progress.matched(index) and index > self.raft.commit_index:
                     self._commit()
             case AppendEntriesReply():
                 self._rejected(sender, progress, message)
@@ -210,15 +221,15 @@ class Leader:
     def _commit(self) -> None:
         """Commit what a majority has synced, by counting this term's alone (3.6.2)."""
         raft = self.raft
-        index = self._reached_by_majority(lambda progress: progress.match_index)
+        index = self._reached_by_majority(_MATCH_INDEX)
         if index > raft.commit_index and raft.log.term(index) == raft.term:
             raft.commit_through(index)
 
     def _reached_by_majority(self, value: Callable[[Progress], int]) -> int:
         """What a majority of all voters has reached; who is not counted, nothing."""
+        raft, progress = self.raft, self.progress
         return reached_by_majority(
-            0 if voter in self.raft.uncounted else value(self.progress[voter])
-            for voter in self.raft.voters
+            [0 if v in raft.uncounted else value(progress[v]) for v in raft.voters]
         )
 
     def _rejected(
@@ -242,7 +253,7 @@ class Leader:
 
     def _confirm_reads(self) -> None:
         self.progress[self.raft.name].acked_round = self._round
-        round_ = self._reached_by_majority(lambda progress: progress.acked_round)
+        round_ = self._reached_by_majority(_ACKED_ROUND)
         self.raft.output.confirmed_reads += self.reads.confirmed(round_)
 
     def _compare_digests(self, sender: str, reply: HeartbeatReply) -> None:
@@ -281,17 +292,16 @@ class Leader:
         if raft.voters == (raft.name,):
             self._confirm_reads()
 
-    def _replicate(self, voter: str) -> None:
-        progress, log = self.progress[voter], self.raft.log
+    def _replicate(self, voter: str, progress: Progress, last_index: int) -> None:
+        log = self.raft.log
         if voter not in self.raft.connected:
             return
-        if progress.may_send and progress.next_index <= log.base_index:
+        if progress.next_index <= log.base_index and progress.may_send:
             if self.raft.digests.in_doubt:
                 return  # Whoever copies tables cannot say whose are right.
             progress.needs_snapshot()
             self.raft.output.snapshots.append(voter)
-        last_index = self.raft.offered_index
-        while progress.may_send and progress.next_index <= last_index:
+        while progress.next_index <= last_index and progress.may_send:
             count = min(last_index - progress.next_index + 1, APPEND_ENTRIES_MAX)
             entries = log.slice(progress.next_index, count, APPEND_BYTES_MAX)
             if entries is None:
@@ -299,13 +309,13 @@ class Leader:
                 self.raft.output.fetches.append((voter, progress.next_index))
                 return
             self._append(voter, progress, entries)
-        if progress.may_send and self._owes_commit(progress):
+        if self._owes_commit(progress) and progress.may_send:
             self._append(voter, progress, ())
 
     def _owes_commit(self, progress: Progress) -> bool:
         """Whether to send an append without entries: to find the place to go on from,
         or the newest commit index, where no entry has carried it for a tick."""
-        if progress.mode is Mode.PROBING:
+        if progress.mode == "probing":
             return True
         commit_index = self.raft.commit_index
         return (
@@ -321,7 +331,7 @@ class Leader:
         previous_index = progress.next_index - 1
         previous_term = raft.log.term(previous_index)
         assert previous_term is not None, "what is sent follows on what is there"
-        commit_index = raft.commit_index
+        commit_index = self._index_to_tell()
         # A leader's log only grows: as many entries from the same place are the same.
         # One message for all followers is encoded once.
         if (last.previous_index, last.commit_index, len(last.entries)) != (
@@ -340,6 +350,22 @@ class Leader:
         raft.send(voter, last)
         progress.sent(entries)
         progress.commit_sent = max(progress.commit_sent, commit_index)
+
+    def _index_to_tell(self) -> int:
+        """The commit index for an append. It moves in steps: a follower applies what it
+        hears of before it acknowledges, and many entries cost it little more than one.
+
+        A change of who counts is told at once: an acknowledgement of what follows its
+        commit has to mean that the follower knows of that.
+        """
+        told, commit_index = self._told_index, self.raft.commit_index
+        if (
+            told < self.first_index
+            or told < self.changed_index
+            or commit_index - told >= COMMITS_UNTOLD_MAX
+        ):
+            self._told_index = commit_index
+        return self._told_index
 
     def _continue_hand_over(self, voter: str) -> None:
         progress = self.progress[voter]

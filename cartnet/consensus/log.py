@@ -25,6 +25,7 @@ class Log:
     :ivar base_index: entries through it are compacted away: the machine's tables
         hold their effects, or a snapshot brought them (5.1).
     :ivar base_term: the term of the entry at ``base_index``.
+    :ivar cache_bytes: of the entries in memory.
     """
 
     def __init__(
@@ -47,7 +48,7 @@ class Log:
         self._run_terms = [term for _, term in runs]
         self.last_index = last_index
         self._cache: list[Entry] = list(tail)
-        self._cache_bytes = size(tail)
+        self.cache_bytes = size(tail)
         assert self._run_terms == sorted(self._run_terms), "terms never decrease"
         assert (last_index > base_index) == bool(self._run_starts)
         assert not runs or runs[0][0] == base_index + 1
@@ -118,13 +119,13 @@ class Log:
                 terms.append(entry.term)
             self.last_index = entry.index
         self._cache += entries
-        self._cache_bytes += size(entries)
+        self.cache_bytes += size(entries)
 
     def truncate_after(self, index: int) -> None:
         """Drop the entries after ``index``, which a leader has contradicted (3.5)."""
         assert self.base_index <= index <= self.last_index
         keep = max(0, index - self.cached_from + 1)
-        self._cache_bytes -= size(self._cache[keep:])
+        self.cache_bytes -= size(self._cache[keep:])
         del self._cache[keep:]
         while self._run_starts and self._run_starts[-1] > index:
             self._run_starts.pop()
@@ -143,7 +144,7 @@ class Log:
         if start < 0:
             return None
         wanted = self._cache[start : start + entries_max]
-        if self._cache_bytes <= bytes_max or size(wanted) <= bytes_max:
+        if self.cache_bytes <= bytes_max or size(wanted) <= bytes_max:
             return tuple(wanted)
         taken: list[Entry] = []
         room = bytes_max
@@ -161,7 +162,7 @@ class Log:
         assert term is not None
         gone = through - self.cached_from + 1
         if gone > 0:
-            self._cache_bytes -= size(self._cache[:gone])
+            self.cache_bytes -= size(self._cache[:gone])
             del self._cache[:gone]
         # Runs that end at or before ``through`` go; the one it cuts begins behind it.
         while self._run_starts and self._run_end(0) <= through:
@@ -173,7 +174,7 @@ class Log:
     def replace(self, base_index: int, base_term: int) -> None:
         """Begin anew behind a snapshot, which holds all effects through its index."""
         self._cache.clear()
-        self._cache_bytes = 0
+        self.cache_bytes = 0
         self._run_starts.clear()
         self._run_terms.clear()
         self.base_index = self.last_index = base_index
@@ -185,9 +186,9 @@ class Log:
         In large steps, since each moves the rest.
         """
         entries = len(self._cache)
-        if entries <= CACHE_ENTRIES_MAX and self._cache_bytes <= CACHE_BYTES_MAX:
+        if entries <= CACHE_ENTRIES_MAX and self.cache_bytes <= CACHE_BYTES_MAX:
             return
         allowed = min(through - self.cached_from + 1, entries // 2)
         if allowed > 0:
-            self._cache_bytes -= size(self._cache[:allowed])
+            self.cache_bytes -= size(self._cache[:allowed])
             del self._cache[:allowed]

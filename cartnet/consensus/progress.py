@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
-from enum import Enum
-from typing import Final
+from typing import Final, Literal
 
 from cartnet.consensus.log import size
 from cartnet.consensus.messages import Entry
@@ -19,15 +18,10 @@ SNAPSHOT_PATIENCE: Final = 20
 """Election timeouts that a part of a snapshot, or its installation, may take."""
 
 
-class Mode(Enum):
-    PROBING = "probing"
-    """Where the logs part is being looked for: one append at a time."""
-
-    STREAMING = "streaming"
-    """The logs joined: appends go out without waiting for acks (10.2.1)."""
-
-    SNAPSHOT = "snapshot"
-    """What it needs is compacted away: it gets the machine's tables instead (5.2)."""
+Mode = Literal["probing", "streaming", "snapshot"]
+"""Probing looks for where the logs part, one append at a time. Once they have joined,
+appends stream without waiting for acks (10.2.1). Who needs what is compacted away gets
+a snapshot of the machine's tables instead (5.2)."""
 
 
 class Progress:
@@ -45,7 +39,7 @@ class Progress:
     def __init__(self, next_index: int) -> None:
         self.match_index = 0
         self.next_index = next_index
-        self.mode = Mode.PROBING
+        self.mode: Mode = "probing"
         self.ticks_unheard = 0
         self.commit_sent = 0
         self.acked_round = 0
@@ -59,14 +53,14 @@ class Progress:
 
     @property
     def streaming(self) -> bool:
-        return self.mode is Mode.STREAMING
+        return self.mode == "streaming"
 
     @property
     def may_send(self) -> bool:
         """Whether another append with entries may leave now."""
-        if self.fetching or self.mode is Mode.SNAPSHOT:
+        if self.fetching or self.mode == "snapshot":
             return False
-        if self.mode is Mode.PROBING:
+        if self.mode == "probing":
             return not self._probe_sent
         return (
             len(self._window) < WINDOW_MESSAGES_MAX
@@ -76,7 +70,7 @@ class Progress:
 
     def sent(self, entries: Sequence[Entry]) -> None:
         """An append with ``entries`` has left."""
-        if self.mode is Mode.PROBING:
+        if self.mode == "probing":
             self._probe_sent = True
             self._ticks_unacked = 0
             return
@@ -98,10 +92,12 @@ class Progress:
             self._window_bytes -= size_bytes
         self._ticks_unacked = 0
         news = match_index > self.match_index
-        self.match_index = max(self.match_index, match_index)
-        self.next_index = max(self.next_index, self.match_index + 1)
-        if self.mode is not Mode.STREAMING:
-            self.mode = Mode.STREAMING
+        if news:
+            self.match_index = match_index
+        if self.next_index <= self.match_index:
+            self.next_index = self.match_index + 1
+        if self.mode != "streaming":
+            self.mode = "streaming"
             self._probe_sent = False
             self.next_index = self.match_index + 1
         return news
@@ -109,7 +105,7 @@ class Progress:
     def needs_snapshot(self) -> None:
         """Send nothing until a snapshot has been installed, or has got stuck."""
         self.probe()
-        self.mode = Mode.SNAPSHOT
+        self.mode = "snapshot"
         self._ticks_unacked = 0
 
     def snapshot_goes_on(self) -> None:
@@ -119,16 +115,16 @@ class Progress:
     def lacks_what_it_had(self, rejected_index: int) -> bool:
         """Whether a probe at what it has acknowledged was rejected all the same."""
         return (
-            self.mode is Mode.PROBING
+            self.mode == "probing"
             and 0 < rejected_index == self.match_index == self.next_index - 1
         )
 
     def rejected(self, rejected_index: int, next_index: int) -> None:
         """An append did not join on at ``rejected_index``: probe at ``next_index``,
         unless that answers a message from before what is known by now."""
-        if rejected_index <= self.match_index or self.mode is Mode.SNAPSHOT:
+        if rejected_index <= self.match_index or self.mode == "snapshot":
             return
-        if self.mode is Mode.PROBING and rejected_index != self.next_index - 1:
+        if self.mode == "probing" and rejected_index != self.next_index - 1:
             return
         self.probe(min(next_index, rejected_index))
 
@@ -138,9 +134,9 @@ class Progress:
         Without a ``next_index`` it is behind the last ack, or, as long as there was
         none, where it was looked for before: a new leader's log need not go out again.
         """
-        if next_index is None and self.mode is Mode.PROBING:
+        if next_index is None and self.mode == "probing":
             next_index = self.next_index
-        self.mode = Mode.PROBING
+        self.mode = "probing"
         self.next_index = max(next_index or 0, self.match_index + 1)
         self.fetching = False
         self._probe_sent = False
@@ -151,7 +147,7 @@ class Progress:
         """Let time pass; what stays unacknowledged for too long is taken as lost."""
         self.ticks_unheard += 1
         patience = 1
-        if self.mode is Mode.SNAPSHOT:
+        if self.mode == "snapshot":
             patience = SNAPSHOT_PATIENCE
         elif not (self._window or self._probe_sent):
             return

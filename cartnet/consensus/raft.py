@@ -5,8 +5,8 @@ The outside calls :meth:`Raft.tick`, :meth:`Raft.step`, :meth:`Raft.propose` and
 
 1. calls :meth:`Raft.flush` and does what :meth:`Raft.take_output` says, at once:
    nothing in it promises what a crash could take back;
-2. applies what is committed and on its disk, as far as it can at once, and says so by
-   :meth:`Raft.applied`;
+2. applies through :attr:`Raft.applicable_index`, as far as it can at once, and says so
+   by :meth:`Raft.applied`;
 3. unless a Ready is under way, takes :meth:`Raft.ready`, writes its hard state and
    entries, applies what is left, all in one transaction, then sends its messages, then
    calls :meth:`Raft.advance`, and looks for the next.
@@ -45,11 +45,11 @@ from cartnet.consensus.messages import (
     Roster,
 )
 from cartnet.consensus.preference import HandOverPause, Preference
-from cartnet.consensus.progress import Mode
 from cartnet.consensus.reads import ConfirmedRead
 from cartnet.consensus.rosters import Rosters
 from cartnet.consensus.timing import Ticks
 from cartnet.consensus.voting import consider_pre_vote, consider_vote, ignores
+from cartnet.limits import AHEAD_CACHE_BYTES_MAX, AHEAD_ENTRIES_MAX
 
 Addressed = tuple[str, PeerMessage]
 
@@ -138,7 +138,8 @@ class Raft:
     :ivar installing: a snapshot is taking the place of tables and log.
     :ivar commit_index: entries through it are committed.
     :ivar applied_index: entries through it are applied.
-    :ivar synced_index: entries through it are on this replica's disk.
+    :ivar written_index: entries through it have been in a Ready, and
+    :ivar synced_index: those through this one are on this replica's disk.
     :ivar output: what the outside is to do next; it takes that.
     :ivar has_forgotten: the file lacks what it has acknowledged: it is an old copy.
     :ivar contradicted_at: the first committed entry that a leader has another one for,
@@ -191,7 +192,7 @@ class Raft:
         self.digests = Digests(name, voters)
         self.role: Role = Follower(self, None, self.preference.start_ticks())
         self._written_hard_state = hard_state
-        self._written_index = log.last_index
+        self.written_index = log.last_index
         self.installing = False
         self._under_way: Ready | None = None
         self._ticks_writing = 0
@@ -275,7 +276,7 @@ class Raft:
         knows."""
         return (
             isinstance(self.role, Leader)
-            and self.role.progress[voter].mode is Mode.SNAPSHOT
+            and self.role.progress[voter].mode == "snapshot"
         )
 
     def peer_connected(self, voter: str) -> None:
@@ -378,7 +379,7 @@ class Raft:
         self.rosters.replace(roster)
         self.regroup()
         self.commit_index = self.applied_index = last_index
-        self.synced_index = self._written_index = last_index
+        self.synced_index = self.written_index = last_index
         reply = AppendEntriesReply(self.term, match_index=last_index)
         self.send_when_synced(leader, reply)
 
@@ -391,7 +392,7 @@ class Raft:
 
     @property
     def leads(self) -> bool:
-        return isinstance(self.role, Leader)
+        return type(self.role) is Leader
 
     @property
     def disk_stalls(self) -> bool:
@@ -437,17 +438,25 @@ class Raft:
         return self.rosters.at(self.applied_index)
 
     @property
-    def offered_index(self) -> int:
-        """The last entry that followers are sent: what this replica's own disk has to
-        wait for goes to all in one message, once that is free."""
-        if self.is_writing and not self.handing_over:
-            return self._written_index
-        return self.log.last_index
+    def is_busy(self) -> bool:
+        """Whether proposals had better gather: its own disk and the majority both
+        have entries in hand."""
+        return self._under_way is not None and self.commit_index < self.log.last_index
+
+    @property
+    def applicable_index(self) -> int:
+        """The last entry that may be applied at once. What a majority has synced need
+        not wait for this replica's disk (10.2.1), once that has been given the term."""
+        has_term = self._written_hard_state.term == self.term
+        last_index = self.synced_index
+        if has_term and self.log.cache_bytes <= AHEAD_CACHE_BYTES_MAX:
+            last_index += AHEAD_ENTRIES_MAX
+        return min(self.commit_index, last_index)
 
     @property
     def handing_over(self) -> bool:
         """Whether proposals are to wait."""
-        return isinstance(self.role, Leader) and self.role.handing_over_to is not None
+        return type(self.role) is Leader and self.role.handing_over_to is not None
 
     def flush(self) -> None:
         """Turn what has come together into messages."""
@@ -467,12 +476,13 @@ class Raft:
         if self._under_way is not None:
             return None
         hard_state = HardState(self.term, self.vote)
-        entries = self.log.slice(self._written_index + 1, self.log.last_index, 2**63)
-        assert entries is not None, "what is not written yet is in memory"
         changed = hard_state != self._written_hard_state
+        unwritten = self.log.last_index - self.written_index
         applies = self.commit_index > self.applied_index
-        if not (changed or entries or applies or self._when_synced):
+        if not (changed or unwritten or applies or self._when_synced):
             return None
+        entries = self.log.slice(self.written_index + 1, unwritten, 2**63)
+        assert entries is not None, "what is not written yet is in memory"
         self._under_way = Ready(
             hard_state if changed else None,
             entries,
@@ -480,7 +490,7 @@ class Raft:
             tuple(self._when_synced),
         )
         self._written_hard_state = hard_state
-        self._written_index = self.log.last_index
+        self.written_index = self.log.last_index
         self._when_synced = []
         return self._under_way
 
@@ -496,10 +506,10 @@ class Raft:
         self._under_way = None
         self._ticks_writing = 0
         # What a leader has contradicted meanwhile is not among the written.
-        self.synced_index = self._written_index
+        self.synced_index = self.written_index
         self.regrouped |= self.applied_index < self.rosters.latest.index
         self.applied(applied_index)
-        self.log.forget(min(applied_index, self._written_index))
+        self.log.forget(min(applied_index, self.written_index))
         for receiver, message in ready.messages:
             if receiver == self.name:
                 self._step(self.name, message)
@@ -534,7 +544,7 @@ class Raft:
         """Drop the entries after ``index``, which the leader has contradicted."""
         assert index >= self.commit_index, "a committed entry is never dropped"
         self.log.truncate_after(index)
-        self._written_index = min(self._written_index, index)
+        self.written_index = min(self.written_index, index)
         self.synced_index = min(self.synced_index, index)
         if index < self.rosters.latest.index:
             self.rosters.truncate_after(index)

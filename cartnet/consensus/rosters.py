@@ -14,27 +14,29 @@ def rosters_in(entries: Iterable[Entry]) -> list[Roster]:
 
 
 class Rosters:
-    """A roster that no leader can take back, and those behind it in the log."""
+    """A roster that no leader can take back, and those behind it in the log.
+
+    :ivar latest: the one in force, committed or not.
+    """
 
     def __init__(self, base: Roster, *logged: Roster) -> None:
-        self._all = [base, *logged]
+        self._keep(base, *logged)
 
-    @property
-    def latest(self) -> Roster:
-        """The one in force, committed or not."""
-        return self._all[-1]
+    def _keep(self, *rosters: Roster) -> None:
+        self._all = rosters
+        self.latest = rosters[-1]
 
     def at(self, index: int) -> Roster:
         """The last one through ``index``, which is at least the applied index."""
         return next(each for each in reversed(self._all) if each.index <= index)
 
     def append(self, *rosters: Roster) -> None:
-        self._all += rosters
+        self._keep(*self._all, *rosters)
 
     def truncate_after(self, index: int) -> None:
         """Entries are dropped: the roster before them is in force again."""
-        self._all = [each for each in self._all if each.index <= index]
+        self._keep(*[each for each in self._all if each.index <= index])
 
     def replace(self, base: Roster | None) -> None:
         """Begin anew with an empty log; None where the group has logged no roster."""
-        self._all = [base or self.at(0)]
+        self._keep(base or self.at(0))

@@ -6,7 +6,8 @@ Read in this order::
     membership.py    which replica of which group one is
     replica.py       everything put together; its life from claim to end
     recovery.py      what is made once its file has been read
-    driver.py        the loop around Raft: inbox, Ready, storage, replies
+    driver.py        the loop around Raft: messages, Ready, storage, replies
+    flushing.py      when its tables follow: members take turns
     ticker.py        ticks, and how many have passed
     pending.py       proposals and reads that wait for the log
     office.py        the leader's office: who has it, and handing it over

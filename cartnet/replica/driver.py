@@ -1,13 +1,12 @@
 """Runs one Raft on one file: the loop that :mod:`cartnet.consensus.raft` asks for.
 
-Nothing is done inside the event that asks for it: messages, proposals and reads are
-put aside, and one drain a turn of the reactor steps them all, sends what may leave,
-and hands the next Ready to the storage unless one is there already.
+A round sends what may leave, applies what is committed, and hands the next Ready to the
+storage unless one is there already. One follows each message and each write. Proposals
+and reads are put aside, so that all of one turn of the reactor share a round.
 """
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
@@ -23,12 +22,11 @@ from cartnet.limits import (
     APPLY_AT_ONCE_MAX,
     APPLY_BYTES_MAX,
     COMPACT_ENTRIES_MAX,
-    INBOX_MESSAGES_MAX,
     LOG_HELD_ENTRIES_MAX,
     TICKS_CAUGHT_UP_MAX,
-    UNFLUSHED_TICKS_MAX,
 )
-from cartnet.replica.pending import Proposals, Reads
+from cartnet.replica.flushing import Flushing
+from cartnet.replica.pending import Proposals, Queries, Read, Reads
 from cartnet.replica.snapshots import Snapshots
 from cartnet.shop.tables import NotInMemory, Tables
 from cartnet.storage.transaction import Write
@@ -89,7 +87,7 @@ class Surroundings(Protocol):
 
 
 class Driver:
-    """One replica's Raft, its inbox, and the requests that wait for it.
+    """One replica's Raft, and the requests that wait for it.
 
     :ivar stopped: it does nothing any more.
     """
@@ -112,7 +110,6 @@ class Driver:
         self._storage = storage
         self._clock = clock
         self._surroundings = surroundings
-        self._inbox: deque[tuple[str, PeerMessage]] = deque()
         self._proposals = Proposals(clock, request_timeout)
         self._reads = Reads(clock, request_timeout, storage.glance)
         self._snapshots = Snapshots(raft, storage, self.tell, self._fail, logger)
@@ -121,7 +118,7 @@ class Driver:
         self._may_serve = False
         self._dispute: Dispute | None = None
         self._standing = (raft.term, type(raft.role), raft.leader)
-        self._ticks_unflushed = self._flushed_index = 0
+        self._flushing = Flushing(raft, storage)
         self.stopped = False
 
     # --- what comes from outside ----------------------------------------------------
@@ -132,10 +129,14 @@ class Driver:
 
     def receive(self, sender: str, message: PeerMessage) -> None:
         """Take a message of a proven peer."""
-        if len(self._inbox) >= INBOX_MESSAGES_MAX:
-            return  # Raft repeats itself; memory does not.
-        self._inbox.append((sender, message))
-        self._wake()
+        if self.stopped:
+            return
+        try:
+            self.raft.step(sender, message)
+        except Exception:
+            self._fail(Failure())
+        if self._drain_soon is None:
+            self._drain()
 
     def tick(self, count: int) -> None:
         """Let ``count`` ticks pass; of many at once most are dropped.
@@ -157,24 +158,16 @@ class Driver:
         except Exception:
             self._fail(Failure())
             return
-        if self._storage.flushed or self._storage.flushed_index != self._flushed_index:
-            self._ticks_unflushed, self._flushed_index = 0, self._storage.flushed_index
-        else:
-            self._ticks_unflushed += 1
+        self._flushing.tick()
         if not isinstance(role, Follower) or self.raft.role is not role:
             self._drain()  # Time alone gives a follower nothing to do or to say.
         if self.stopped or self.raft.is_writing or self.raft.installing:
             return
-        if self._flush_due:
-            self._ticks_unflushed = 0
+        if self._flushing.due:
+            self._flushing.begun()
             self._storage.flush().addErrback(self._fail)
         elif self._storage.may_read_ahead:
             self._storage.read_ahead().addErrback(self._fail)
-
-    @property
-    def _flush_due(self) -> bool:
-        """Whether it is time for the tables to follow what was applied."""
-        return self._ticks_unflushed >= UNFLUSHED_TICKS_MAX
 
     def tell(self, inform: Callable[[Raft], object]) -> None:
         """Tell Raft what happened to a peer or to this replica."""
@@ -200,7 +193,7 @@ class Driver:
         if not self.raft.leads:
             raise self._surroundings.not_leader()
         answered = self._proposals.add(payload)
-        if not self.raft.is_writing:  # Else it could go nowhere before that has ended.
+        if self._drain_soon is None and not self.raft.is_busy:
             self._wake()
         return answered
 
@@ -237,19 +230,11 @@ class Driver:
             pass
         except Exception:
             return fail()
-        answered: Deferred[T] = Deferred()
-
-        def read(_: object) -> None:
-            if not answered.called:
-                found = self._storage.read(lambda cursor: query(Tables(cursor)))
-                found.addBoth(answer)
-
-        def answer(result: Any) -> None:
-            if not answered.called:
-                answered.callback(result)
-
-        self._flushed().addCallback(read).addErrback(self._fail)
-        return answered
+        read = Read(query, Deferred())
+        queries = Queries([read])
+        done = self._storage.read_objects(queries.run)
+        done.addCallback(queries.answer).addErrback(self._fail)
+        return read.answered
 
     def check_undisputed(self) -> None:
         """:raises Refused: ``unavailable``, where nobody knows whose tables are right.
@@ -273,10 +258,6 @@ class Driver:
         return len(self._proposals) + len(self._reads)
 
     @property
-    def queue_depth(self) -> int:
-        return len(self._inbox) + self.in_hand
-
-    @property
     def writes(self) -> int:
         """How many proposals were answered."""
         return self._proposals.answered
@@ -296,12 +277,10 @@ class Driver:
         self._drain()
 
     def _drain(self) -> None:
-        """Step what has come, send what may leave, write what is ready."""
+        """Do rounds until one has to wait."""
         if self.stopped:
             return
         try:
-            while self._inbox:
-                self.raft.step(*self._inbox.popleft())
             self._check_file()
             while not self.stopped and self._advance():
                 pass
@@ -328,8 +307,13 @@ class Driver:
     def _advance(self) -> bool:
         """Do one round; say whether another is due without waiting for the disk."""
         raft = self.raft
-        self._notice_dispute()
-        if self._proposals.waiting and raft.leads and not raft.handing_over:
+        if raft.digests.dispute is not None or self._dispute is not None:
+            self._notice_dispute()
+        if (
+            self._proposals.waiting
+            and raft.leads
+            and not (raft.is_busy or raft.handing_over)
+        ):
             self._proposals.proposed(
                 raft.propose(self._proposals.payloads()), raft.term
             )
@@ -337,7 +321,8 @@ class Driver:
         output = raft.take_output()
         for voter, message in output.messages:
             self._surroundings.send(voter, message)
-        self._apply()
+        if raft.commit_index > raft.applied_index:
+            self._apply()
         self._notice_office()
         if self._reads:
             self._read(output.confirmed_reads)
@@ -364,10 +349,10 @@ class Driver:
             ready.must_sync,
             compact_through=compact_through,
             # What is compacted is in the tables alone.
-            flush=self._flush_due or compact_through > self._storage.flushed_index,
+            flush=self._flushing.due or compact_through > self._storage.flushed_index,
         )
         if write.flush:
-            self._ticks_unflushed = 0
+            self._flushing.begun()
         written = self._storage.write(write)
         written.addCallback(partial(self._written, ready, write.compact_through))
         written.addErrback(self._fail)
@@ -413,14 +398,16 @@ class Driver:
     def _apply(self) -> None:
         """Apply what is committed at once, as far as memory is enough for it."""
         raft, storage = self.raft, self._storage
-        count = min(raft.commit_index, raft.synced_index) - raft.applied_index
+        count = raft.applicable_index - raft.applied_index
         if not 0 < count <= APPLY_AT_ONCE_MAX or raft.installing:
             return
         entries = raft.log.slice(raft.applied_index + 1, count, APPLY_BYTES_MAX) or ()
-        while applied := storage.apply(entries):
+        while entries and (applied := storage.apply(entries, raft.written_index)):
             raft.applied(applied[-1].index)
             if storage.owes_digest:
-                storage.flush().addCallback(self._recorded).addErrback(self._fail)
+                self._flushing.record().addCallback(self._recorded).addErrback(
+                    self._fail
+                )
             self._answer(applied)
             entries = entries[len(applied) :]
 
@@ -444,8 +431,6 @@ class Driver:
     def _notice_dispute(self) -> None:
         """Tell the replica, and let nobody wait for tables that may be wrong."""
         dispute = self.raft.digests.dispute
-        if dispute is self._dispute is None:
-            return
         if dispute is not None:
             self._proposals.refuse_waiting(_in_dispute)
             self._proposals.passed(self.raft.log.last_index)
@@ -460,9 +445,9 @@ class Driver:
         if standing != self._standing:
             self._standing = standing
             self._surroundings.standing()
-        if not self.raft.leads:
-            self._proposals.refuse_waiting(self._surroundings.not_leader)
-            self._reads.refuse_unconfirmed(self._surroundings.not_leader)
+            if not self.raft.leads:
+                self._proposals.refuse_waiting(self._surroundings.not_leader)
+                self._reads.refuse_unconfirmed(self._surroundings.not_leader)
         if self.raft.may_serve != self._may_serve:
             self._may_serve = self.raft.may_serve
             self._surroundings.may_serve(self._may_serve)
@@ -476,10 +461,6 @@ class Driver:
             done = self._storage.read_objects(queries.run)
             done.addCallback(queries.answer).addCallback(self._read_more)
             done.addErrback(self._fail)
-
-    def _flushed(self) -> Deferred[Any]:
-        """Fire once the tables hold all that is applied by now."""
-        return succeed(None) if self._storage.flushed else self._storage.flush()
 
     def _read_more(self, _: None) -> None:
         self._reads.finished()

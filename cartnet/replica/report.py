@@ -102,7 +102,7 @@ class Report:
             write_p99_ms=milliseconds(driver.write_seconds(0.99)),
             database_bytes=self._file_bytes(),
             connections=self._connections(),
-            queue_depth=self._driver.queue_depth,
+            queue_depth=self._driver.in_hand,
             stopped=self._stopped,
             version=self._upgrading.version,
             awaited=self._upgrading.awaited,

@@ -184,6 +184,11 @@ class Cursor(sqlite3.Cursor):
 
     @override
     def execute(self, sql: str, parameters: Any = (), /) -> Cursor:
+        if sql.startswith("INSERT") and not self.connection.in_transaction:
+            # SQLite does the same by itself; faults have to meet that commit, too.
+            self.execute("BEGIN IMMEDIATE")
+            self.execute(sql, parameters)
+            return self.execute("COMMIT")
         self.connection.notice(sql)
         super().execute(sql, parameters)
         self.connection.noticed(sql)

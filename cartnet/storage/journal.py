@@ -32,6 +32,8 @@ NULL_COMMAND: Final = b"null"
 _SEPARATOR: Final = b"\x1e"
 """Between the commands of a row: no JSON has it (RFC 7464)."""
 
+INSERT: Final = "INSERT INTO log (idx, term, command, checksum) VALUES (?, ?, ?, ?)"
+
 _ROWS: Final = "SELECT idx, term, command, checksum FROM log"
 
 _CAUSE: Final = (
@@ -220,13 +222,15 @@ def append(
 
 
 def _insert(cursor: Cursor, entries: Sequence[Entry]) -> None:
-    for term, (*run,) in groupby(entries, attrgetter("term")):
-        index = run[-1].index
-        commands = _SEPARATOR.join([entry.command for entry in run])
-        cursor.execute(
-            "INSERT INTO log (idx, term, command, checksum) VALUES (?, ?, ?, ?)",
-            (index, term, commands, checksum(index, term, commands)),
-        )
+    for _, (*run,) in groupby(entries, attrgetter("term")):
+        cursor.execute(INSERT, as_row(run))
+
+
+def as_row(entries: Sequence[Entry]) -> tuple[int, int, bytes, int]:
+    """Return what :data:`INSERT` takes for entries of one term."""
+    index, term = entries[-1].index, entries[-1].term
+    commands = _SEPARATOR.join([entry.command for entry in entries])
+    return index, term, commands, checksum(index, term, commands)
 
 
 def entries(

@@ -14,6 +14,7 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
+from msgspec.structs import replace
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
@@ -31,9 +32,11 @@ from cartnet.storage.owner import Owner, StartError
 from cartnet.storage.reading_ahead import newest_sessions, read_some
 from cartnet.storage.recovering import rosters
 from cartnet.storage.transaction import (
+    AppendJob,
     Applied,
     Fence,
     Fenced,
+    Flush,
     Job,
     ReaderJob,
     Write,
@@ -154,6 +157,12 @@ class Storage:
         self.flushed_index = 0
         # How many writes in hand use the machine's objects; the reactor may not then.
         self._taking = 0
+        # How many keep lives or founders; nothing may be answered ahead of these.
+        self._promising = 0
+        # Applied, but in no write yet; and the last one that went ahead of its own.
+        self._unlogged: list[Entry] = []
+        self._logged_index = 0
+        self._cut: tuple[Flush, Deferred[Written]] | None = None
         self._mark: int | None = None
         self._unread: list[str] = []
         self._incoming = incoming.Incoming()
@@ -196,10 +205,29 @@ class Storage:
         Writes commit in the order in which they are asked for. A failed one fails its
         Deferred and all later ones; the file then holds the state before it.
         """
-        flush = None
+        if self._ending:
+            return self._refuse()
+        if write.flush or write.uses_objects:
+            self.write_cut()
         takes = write.uses_objects or (write.flush and self._taking > 0)
-        if write.flush and not takes and not self._ending:
-            flush = self._behind.take()
+        flush = self._behind.take() if write.flush and not takes else None
+        written = self._perform(write, flush, takes=takes)
+        if write.lives is not None or write.founders is not None:
+            self._promising += 1
+            written.addCallback(self._promised)
+        return written
+
+    def _perform(
+        self, write: Write, flush: Flush | None, *, takes: bool = False
+    ) -> Deferred[Written]:
+        if write.entries:
+            if (logged := self._logged_index - write.entries[0].index + 1) > 0:
+                write = replace(write, entries=write.entries[logged:])
+        elif self._unlogged:
+            # In the file the tables are never ahead of the log.
+            write = replace(write, entries=tuple(self._unlogged), sync=True)
+            self._logged_index = write.entries[-1].index
+        self._unlogged.clear()
         interaction = partial(
             perform,
             write=write,
@@ -207,8 +235,33 @@ class Storage:
             fence=self._fence,
             flush=flush,
         )
+        if write.entries and write == Write(None, write.entries):
+            assert self._writer is not None, "opened first"
+            job = AppendJob(interaction, self._fence, self._behind, write.entries)
+            return self._run(self._writer, job)
         begin = self._write_tables if takes else self._write
         return begin(interaction, sync=write.sync).addCallback(self._written)
+
+    def _promised(self, written: Written) -> Written:
+        self._promising -= 1
+        return written
+
+    def cut(self) -> Deferred[Written]:
+        """Put aside what the tables lack as of now; fire once they hold it.
+
+        It is written by :meth:`write_cut`, or ahead of whatever needs the tables.
+        """
+        assert not self._taking, "the objects are the reactor's"
+        self.write_cut()
+        written: Deferred[Written] = Deferred()
+        self._cut = self._behind.take(), written
+        return written
+
+    def write_cut(self) -> None:
+        """Have the tables hold what was :meth:`cut`, if anything waits."""
+        if self._cut is not None:
+            (flush, written), self._cut = self._cut, None
+            self._perform(Write(sync=False, flush=True), flush).chainDeferred(written)
 
     def mark(self, epoch: int) -> Deferred[None]:
         """Have a mark (:mod:`~cartnet.storage.marks`), ahead of all later writes."""
@@ -221,22 +274,31 @@ class Storage:
         self.flushed_index = written.flushed_index
         return written
 
-    def apply(self, entries: Sequence[Entry]) -> tuple[Applied, ...]:
+    def apply(
+        self, entries: Sequence[Entry], written_index: int
+    ) -> tuple[Applied, ...]:
         """Apply the next entries here and now, as far as memory is enough for them.
 
         Those that are left need a :meth:`write`. While one uses the objects, all are.
+
+        :param written_index: the last entry that has been in a write. The next write
+            with entries has to bring all that are applied behind it.
         """
-        if self._taking or self._ending:
+        if self._taking or self._promising or self._ending:
             return ()
         try:
-            return apply(self._behind, entries, self._machine)
+            applied = apply(self._behind, entries, self._machine)
         except BaseException:
             self._fence.close()  # The objects may have half of an entry.
             raise
+        if applied and applied[-1].index > written_index:
+            logged = max(0, written_index - applied[0].index + 1)
+            self._unlogged += entries[logged : len(applied)]
+        return applied
 
     @property
     def owes_digest(self) -> bool:
-        """Whether the tables have to be flushed before more is applied."""
+        """Whether the tables have to be cut or flushed before more is applied."""
         return self._behind.owes_digest
 
     @property
@@ -263,6 +325,7 @@ class Storage:
             self._taking -= 1
             return result
 
+        self.write_cut()
         self._taking += 1
         return self._write(interaction, sync=sync).addBoth(done)
 

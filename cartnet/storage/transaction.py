@@ -185,6 +185,44 @@ class WriterJob(Job[T]):
             raise
 
 
+class AppendJob(WriterJob[Written]):
+    """A write of nothing but entries, as most are.
+
+    Where they go on in the log's last term, one statement is the whole transaction.
+    Beside a busy reactor each further one would wait for the interpreter again.
+    """
+
+    def __init__(
+        self,
+        interaction: Callable[[Writer], Written],
+        fence: Fence,
+        writer: Writer,
+        entries: tuple[Entry, ...],
+    ) -> None:
+        super().__init__(interaction, fence, writer, sync=True)
+        self._entries = entries
+
+    def __call__(self, connection: Connection) -> Written:
+        writer, first, last = self._writer, self._entries[0], self._entries[-1]
+        known = writer.journal
+        if (
+            known is None
+            or known[1] != (first.index - 1, first.term)
+            or known[1] != (last.index - len(self._entries), last.term)
+        ):
+            return super().__call__(connection)
+        try:
+            writer.synchronize(writer.cursor, sync=True)
+            row = journal.as_row(self._entries)
+            self._fence.check()
+            writer.cursor.execute(journal.INSERT, row)
+        except BaseException:
+            self._fence.close()
+            raise
+        writer.journal = known[0], (last.index, last.term)
+        return Written(0, (), flushed_index=known[0].applied_index)
+
+
 class Flush(msgspec.Struct, frozen=True):
     """What the tables are to follow.
 
@@ -311,9 +349,6 @@ def perform(
     if write.entries:
         journal.append(cursor, write.entries, before.commit_index, end)
         end = write.entries[-1].index, write.entries[-1].term
-    if write == Write(entries=write.entries):  # As most are.
-        writer.journal = before, end
-        return Written(0, (), flushed_index=before.applied_index)
     effects = _Effects(flush=write.flush)
     if flush is None and (write.uses_objects or write.flush):
         if write.uses_objects:

@@ -151,7 +151,7 @@ class Environment:
         for voter in self.replicas[name].raft.others:
             progress = role.progress[voter]
             self._say(
-                f"{voter} {progress.mode.value} match={progress.match_index}"
+                f"{voter} {progress.mode} match={progress.match_index}"
                 f" next={progress.next_index}"
             )
 

@@ -277,7 +277,9 @@ class OracleTests(SynchronousTestCase):
         """As a replica does: in memory as far as that goes, else with the disk."""
         while self.index < last:
             if random.random() < 0.8:
-                self.applied(self.store.apply(self.oracle.entries[self.index : last]))
+                self.applied(
+                    self.store.apply(self.oracle.entries[self.index : last], last)
+                )
             if self.store.owes_digest:
                 self.written(self.store.flush())
             elif self.index < last:

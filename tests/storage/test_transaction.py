@@ -300,7 +300,7 @@ class ApplyTests(StorageCase):
         )
         whole = Till.apply
         self.patch(Till, "apply", lambda *arguments: whole(*arguments) and 1 / 0)
-        self.assertRaises(ZeroDivisionError, store.apply, numbered(2, 2))
+        self.assertRaises(ZeroDivisionError, store.apply, numbered(2, 2), 2)
         self.ended(store)
 
         store, _ = self.opened()
@@ -408,17 +408,17 @@ class AtOnceTests(StorageCase):
         beside = Write(None, self.entries[2:])
         self.assertEqual(self.successResultOf(quick.write(beside)).answers, ())
 
-        answers = list(first.answers) + list(quick.apply(self.entries[2:]))
+        answers = list(first.answers) + list(quick.apply(self.entries[2:], 8))
 
         self.assertEqual(answers[-1].index, 5)
         self.assertTrue(quick.owes_digest)
-        self.assertEqual(quick.apply(self.entries[5:]), ())
+        self.assertEqual(quick.apply(self.entries[5:], 8), ())
         self.assertFalse(quick.flushed)
         flushed = self.successResultOf(quick.flush())
         self.assertEqual(flushed.digests, expected.digests)
         self.assertTrue(quick.flushed)
         # Homes are not kept in memory once they are written.
-        self.assertEqual(quick.apply(self.entries[5:]), ())
+        self.assertEqual(quick.apply(self.entries[5:], 8), ())
         rest = self.successResultOf(quick.write(Write(commit_index=8)))
         self.assertEqual((*answers, *rest.answers), expected.answers)
         kept = [
