@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -24,7 +25,7 @@ from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.transport.writing import Outlet
+from cartnet.transport.writing import Outbox, Outlet
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
@@ -201,6 +202,7 @@ class GatedNetwork:
         self.gate = gate
         # In the order made, as they are cut in: one seed is one history.
         self.connections: dict[_Connection, None] = {}
+        self.outbox = Outbox()
         gate.on_heal(self._cut_lossy)
 
     def client(self, address: str) -> IStreamClientEndpoint:
@@ -212,7 +214,7 @@ class GatedNetwork:
     def _cut_lossy(self) -> None:
         for connection in list(self.connections):
             if connection.lossy:
-                connection.abort()
+                connection.abortConnection()
 
 
 @implementer(IStreamClientEndpoint)
@@ -254,14 +256,23 @@ class _Connection(ProtocolWrapper):
         self._gate = factory.network.gate
         self._stream: Any = None
 
-    def abort(self) -> None:
+    def abortConnection(self) -> None:
+        self._network.outbox.drop(self._outlet)
         self._stream.abortConnection()
+
+    @override
+    def loseConnection(self) -> None:
+        self._network.outbox.flush()
+        super().loseConnection()
 
     @override
     def makeConnection(self, transport: Any) -> None:
         self._stream = transport
         eager = getattr(self.wrappedProtocol, "eager", False)
-        self._outlet = Outlet(transport) if eager else transport
+        outlet = self._outlet = Outlet(transport)
+        self._send = (
+            outlet.write if eager else partial(self._network.outbox.write, outlet)
+        )
         self._network.connections[self] = None
         self._gate.enter(super().makeConnection, transport)
 
@@ -297,7 +308,7 @@ class _Connection(ProtocolWrapper):
     @override
     def write(self, data: bytes) -> None:
         if not self._gate.shut:
-            self._outlet.write(data)
+            self._send(data)
         else:
             self._gate.enter(self._write, data)
 
@@ -305,7 +316,7 @@ class _Connection(ProtocolWrapper):
         if self._gate.isolated:
             self.lossy = True
         else:
-            self._outlet.write(data)
+            self._send(data)
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:

@@ -38,6 +38,7 @@ class Meeting:
     majorities.
 
     :ivar contacts: whom it speaks with.
+    :ivar peers: its own connections to these.
     """
 
     def __init__(
@@ -70,13 +71,13 @@ class Meeting:
         # What each said in the hello of the connection that its messages come by.
         self._epochs: dict[str, int] = {}
         self.contacts = Contacts(self, membership, driver.raft, seams, logger)
-        self._peers = self.contacts.peers
+        self.peers = self.contacts.peers
 
     # --- life -----------------------------------------------------------------------
 
     def start(self) -> None:
         """Begin to dial; a group of one is complete at once."""
-        self._peers.start()
+        self.peers.start()
         self._found()
 
     def tick(self) -> None:
@@ -102,17 +103,13 @@ class Meeting:
         """The newest version that a member speaks, as far as this replica knows."""
         return self._formation.speaks(voter) or versions.FIRST
 
-    def send(self, voter: str, message: PeerMessage) -> None:
-        """Send a message to a member; it may be lost."""
-        self._peers.send(voter, message)
-
     def abort(self) -> None:
         """Cut the connections to the members, at once."""
-        self._peers.abort()
+        self.peers.abort()
 
     def close(self) -> None:
         """Close the connections to the members once all is sent."""
-        self._peers.close()
+        self.peers.close()
 
     # --- who is who (peers.PeerEvents, and for the listener) -------------------------
 
@@ -171,7 +168,7 @@ class Meeting:
             return
         self.contacts.called(identity.replica, identity.address)
         self._meet(identity, answered=False)
-        self._peers.peer_called(identity.replica)
+        self.peers.peer_called(identity.replica)
 
     def peer_up(self, name: str, identity: Identity) -> None:
         """This replica's own connection to a member is proven."""
@@ -200,7 +197,7 @@ class Meeting:
         """
         if not self._formation.founders:
             self.contacts.called(sender)
-            self._peers.dial_anew(sender)
+            self.peers.dial_anew(sender)
         elif self._epochs[sender] == self._formation.epoch:
             if sender not in self._driver.raft.others:
                 self.contacts.called(sender)
@@ -250,7 +247,7 @@ class Meeting:
         for name in self._driver.raft.others:
             speaks = self._formation.speaks(name)
             if speaks is not None and speaks < version:
-                self._peers.dial_anew(name)
+                self.peers.dial_anew(name)
 
     # --- how the group forms --------------------------------------------------------
 
@@ -260,7 +257,7 @@ class Meeting:
         if self._ticks_unfounded * TICK_SECONDS >= HELLO_AGAIN_SECONDS:
             self._ticks_unfounded = 0
             self._note_missing()
-            self._peers.dial_anew()
+            self.peers.dial_anew()
 
     def _note_missing(self) -> None:
         missing = self._formation.missing
@@ -275,7 +272,7 @@ class Meeting:
         formation = self._formation
         if formation.has_met_all and formation.files_met != self._files_told:
             self._files_told = formation.files_met
-            self._peers.dial_anew()
+            self.peers.dial_anew()
 
     def _found(self) -> None:
         """Become one of the group's founders, if it can be known who they are."""
@@ -298,7 +295,7 @@ class Meeting:
         self._formation.kept(self._formation.founders)
         self.regrouped()
         if self._formation.epoch:
-            self._peers.begin_anew()  # Nobody listens to who has said another epoch.
+            self.peers.begin_anew()  # Nobody listens to who has said another epoch.
         if self._formation.admitted:
             self._logger.info("the group has formed: all its members have met")
             self._driver.tell(lambda raft: raft.admit())

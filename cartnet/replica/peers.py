@@ -124,14 +124,10 @@ class Peers:
         connection = None if peer is None else peer.connection
         if connection is None or connection.unsent_bytes > SEND_BUFFER_BYTES_MAX:
             return False
-        connection.send(self._encoded(message))
-        return True
-
-    def _encoded(self, message: PeerMessage) -> bytes:
-        """Encode once what goes to several."""
-        if self._last[0] is not message:
+        if self._last[0] is not message:  # What goes to several is encoded once.
             self._last = (message, encode_message(message))
-        return self._last[1]
+        connection.send(self._last[1])
+        return True
 
     def dial_anew(self, *names: str) -> None:
         """Say hello again, and hear what these members say of themselves by now.

@@ -352,7 +352,7 @@ class Replica:
             message = replace(message, clock_ms=self._log_time.now_ms)
         elif type(message) is HeartbeatReply and meeting.speaks(voter) > versions.FIRST:
             message = replace(message, clock_ms=self._log_time.wall_ms)
-        meeting.send(voter, message)
+        meeting.peers.send(voter, message)
 
     def applied(self, index: int) -> None:
         self._calls.applied(index)
@@ -453,13 +453,16 @@ class Replica:
         self._whole.meeting.peer_connected(identity)
 
     def peer_message(self, sender: str, message: PeerMessage) -> None:
-        match message:
-            case Heartbeat(clock_ms=now_ms) if now_ms:
-                self._log_time.told(now_ms)
-            case HeartbeatReply(clock_ms=wall_ms) if wall_ms:
-                if sender in self._whole.driver.raft.voters:
-                    self._log_time.heard(sender, wall_ms)
-        self._whole.meeting.peer_message(sender, message)
+        parts = self._whole
+        if type(message) is Heartbeat and message.clock_ms:
+            self._log_time.told(message.clock_ms)
+        elif (
+            type(message) is HeartbeatReply
+            and message.clock_ms
+            and sender in parts.driver.raft.voters
+        ):
+            self._log_time.heard(sender, message.clock_ms)
+        parts.meeting.peer_message(sender, message)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         match request.call:

@@ -91,7 +91,7 @@ class Snapshots:
 
     def go_on(self, output: Output) -> None:
         """Do what the Raft asks for."""
-        if not self._raft.leads:
+        if (self._wanted or self._followed or self._sending) and not self._raft.leads:
             self._forget()
         for voter in output.snapshots:
             self._end(voter)

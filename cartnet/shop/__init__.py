@@ -13,8 +13,7 @@ Read in this order::
     machine.py       what the three machines have in common
     group.py         every machine's: its id, log time, and the tables' version
     directory.py     the balancers' machine: which shard a username lives on
-    users.py         log time, with which sessions and keys end
-    accounts.py      accounts and sessions
+    accounts.py      accounts and sessions, which end with log time
     leaving.py       what is forgotten of guests and of deleted accounts
     keys.py          answers once per idempotency key
     shard.py         a shard's machine, over the next ones

@@ -17,7 +17,7 @@ from cartnet.limits import (
     SESSIONS_ENDED_AT_ONCE_MAX,
     SESSIONS_PER_USER_MAX,
 )
-from cartnet.shop import answers, leaving
+from cartnet.shop import answers, group, keys, leaving
 from cartnet.shop.answers import (
     AccountCreated,
     AccountExists,
@@ -213,6 +213,16 @@ def close_session(tables: Tables, now: int, session: str) -> SessionClosed | Ref
 def _end(tables: Tables, session: Session) -> None:
     tables.remove(session)
     leaving.left(tables, session.username)
+
+
+def advance(tables: Tables, stamped: int) -> int:
+    """Move log time on to a command's stamp, and let go of the sessions and keys that
+    have ended by then. Returns the command's log time."""
+    now, later = group.advance(tables, stamped)
+    if later:
+        forget_ended(tables, now)
+        keys.forget_lapsed(tables, now)
+    return now
 
 
 def forget_ended(tables: Tables, now: int) -> None:

@@ -408,7 +408,8 @@ def write(tables: Tables, old: state.Item | None, new: state.Item) -> None:
 
 def _write(tables: Tables, item: state.Item) -> None:
     tables.put(item)
-    tables.note(state.Item, item.revision)
+    if tables.notes.get(state.Item) != item.revision:
+        tables.note(state.Item, item.revision)
     if _RECENT not in tables.notes:
         tables.note(_RECENT, (item.revision, {}))
     tables.note(item.item, item, tables.notes[_RECENT][1])

@@ -22,7 +22,6 @@ from cartnet.shop import (
     keys,
     staff,
     takings,
-    users,
 )
 from cartnet.shop.answers import (
     Answer,
@@ -126,7 +125,7 @@ class InventoryMachine:
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
         """Apply one command, as :class:`~cartnet.shop.machine.Machine` says."""
         stamped = _DECODER.decode(payload)
-        now = users.advance(tables, stamped.time)
+        now = accounts.advance(tables, stamped.time)
         command = stamped.command
         match command:
             case NoteAhead():

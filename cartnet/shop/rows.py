@@ -69,7 +69,7 @@ def _of_lines(
             for line in lines[len(old_lines) :]:
                 rows.added.append(key + astuple(line))
             continue
-        if not lines:
+        if not lines:  # As after a checkout.
             rows.removed += [key + astuple(line) for line in old_lines]
             continue
         before = {name(line): line for line in old_lines}

@@ -23,7 +23,6 @@ from cartnet.shop import (
     orders,
     people,
     state,
-    users,
 )
 from cartnet.shop.answers import Answer, CheckoutBegun, Frozen, Nothing, Order, Refusal
 from cartnet.shop.commands import (
@@ -103,15 +102,15 @@ class Shard:
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
         """Apply one command, as :class:`~cartnet.shop.machine.Machine` says."""
         stamped = _DECODER.decode(payload)
-        now = users.advance(tables, stamped.time)
+        now = accounts.advance(tables, stamped.time)
         command = stamped.command
         if isinstance(command, UserCommand):
             return _do_once(tables, index, now, command)
+        if isinstance(command, FinishCheckout):
+            return _finish(tables, now, command)
         if isinstance(command, people.AccountCommand):
             return people.do(tables, index, now, command)
         match command:
-            case FinishCheckout():
-                return _finish(tables, now, command)
             case MarkOrder() | CancelOrder() | ConfirmPayment() | ConfirmRefund():
                 return _handle(tables, index, now, command)
             case ExpireOrder() | FinishReturn():

@@ -85,8 +85,12 @@ class Tables:
     def add(self, new: msgspec.Struct) -> None:
         """Keep an object whose key is known to have none."""
         kind = type(new)
-        self._known[kind].setdefault(LAYOUTS[kind].key(new), None)
-        self.put(new)
+        known, key = self._known[kind], LAYOUTS[kind].key(new)
+        old = known.get(key)
+        if self._undo is not None:
+            self._undo.append((known, key, old))
+        self._before[kind].setdefault(key, old)
+        known[key] = new
 
     def remove(self, old: msgspec.Struct) -> None:
         """Drop the object of this one's key."""

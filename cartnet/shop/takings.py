@@ -13,7 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.shop import catalogue, group
-from cartnet.shop.answers import Item, Nothing, Refusal
+from cartnet.shop.answers import Nothing, Refusal
 from cartnet.shop.commands import (
     Decision,
     Lapsed,
@@ -25,6 +25,7 @@ from cartnet.shop.commands import (
 )
 from cartnet.shop.state import (
     FinishedOrders,
+    Item,
     OrderCounts,
     RefusedTake,
     Return,
@@ -178,8 +179,8 @@ def _judge(tables: Tables, now: int, take: Take) -> Taken | OutOfStock | PriceCh
     found: list[tuple[TakeLine, Item]] = []
     shortages: list[Shortage] = []
     for line in take.lines:
-        item = catalogue.find(tables, line.item)
-        stock = 0 if item is None or item.hidden else item.stock
+        item = tables.get(Item, line.item)
+        stock = 0 if item is None or item.removed or item.hidden else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
         else:

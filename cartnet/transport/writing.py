@@ -21,8 +21,8 @@ class Outlet:
 
     def __init__(self, stream: Any) -> None:
         self._stream = stream
-        plain = isinstance(stream, Connection)
-        self._write_some = stream.writeSomeData if plain else None
+        plain = isinstance(stream, Connection) and stream.connected
+        self._write_some = stream.socket.send if plain else None
         self.reactor = stream.reactor if plain else None
 
     def write(self, data: bytes) -> None:
@@ -30,12 +30,14 @@ class Outlet:
         stream = self._stream
         # TLS has other bytes on the socket than are written.
         if self._write_some is not None and stream.connected and not stream.TLS:
-            sent = self._write_some(data)
+            try:
+                sent = self._write_some(data)
+            except OSError:
+                sent = 0  # It is full, or the reactor finds out what is wrong.
             if sent == len(data):
                 return
             self._write_some = None
-            if isinstance(sent, int):  # Else the reactor finds out what is wrong.
-                data = data[sent:]
+            data = data[sent:]
         stream.write(data)
 
 

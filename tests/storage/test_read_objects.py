@@ -5,7 +5,7 @@ from msgspec.json import encode
 from twisted.internet.defer import Deferred
 
 from cartnet.limits import KEYS_PER_USER_MAX
-from cartnet.shop import tables, users
+from cartnet.shop import accounts, tables
 from cartnet.shop.commands import AddToCart, RemoveFromCart, Stamped
 from cartnet.shop.machine import machine_for
 from cartnet.shop.state import Session
@@ -78,7 +78,7 @@ def test_read_ahead_in_small_steps():
     for number in range(KEYS_PER_USER_MAX):
         shard.do(RemoveFromCart(sessions[1], f"k{number}", "A"))
     writer = Writer().begin(shard.replica.cursor)
-    users.advance(writer.tables, shard.time)
+    accounts.advance(writer.tables, shard.time)
     add = encode(Stamped(shard.time, AddToCart(sessions[0], "new", "A", 1)))
     unread = newest_sessions(writer.cursor)
 
