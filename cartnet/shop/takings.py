@@ -13,7 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.shop import catalogue, group
-from cartnet.shop.answers import Item, Nothing, Refusal
+from cartnet.shop.answers import Nothing, Refusal
 from cartnet.shop.commands import (
     Decision,
     Lapsed,
@@ -25,6 +25,7 @@ from cartnet.shop.commands import (
 )
 from cartnet.shop.state import (
     FinishedOrders,
+    Item,
     OrderCounts,
     RefusedTake,
     Return,
@@ -156,7 +157,7 @@ def _decided(
     """Return the decision that is remembered for an order."""
     taking = None
     if order_index <= _last_taken(tables, group_id):
-        taking = tables.get(Taking, group_id, order_index)
+        taking = tables.get(Taking, (group_id, order_index))
     if taking is not None:
         lines = tuple(
             [OrderLine(ln.item, ln.name, ln.quantity, ln.price) for ln in taking.lines]
@@ -178,8 +179,8 @@ def _judge(tables: Tables, now: int, take: Take) -> Taken | OutOfStock | PriceCh
     found: list[tuple[TakeLine, Item]] = []
     shortages: list[Shortage] = []
     for line in take.lines:
-        item = catalogue.find(tables, line.item)
-        stock = 0 if item is None or item.hidden else item.stock
+        item = tables.get(Item, line.item)
+        stock = 0 if item is None or item.removed or item.hidden else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
         else:
@@ -238,10 +239,10 @@ def take_back(
     tables: Tables, index: int, now: int, command: TakeBack
 ) -> Nothing | Refusal:
     """Put an order's lines back into stock, however often it is asked for."""
-    taking = tables.get(Taking, command.group_id, command.index)
+    taking = tables.get(Taking, (command.group_id, command.index))
     if taking is None:
         return NOT_TAKEN
-    if tables.get(Return, command.group_id, command.index) is None:
+    if tables.get(Return, (command.group_id, command.index)) is None:
         tables.add(Return(command.group_id, command.index, group.date(tables, now)))
         catalogue.take_back(
             tables, index, [(line.item, line.quantity) for line in taking.lines]
