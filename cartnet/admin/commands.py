@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
 
@@ -15,9 +15,8 @@ from cartnet.wire.shown import one_line
 from cartnet.wire.verbs import CONTROLS, RUN_REPLICA, VERBS
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Awaitable, Sequence
 
-    from cartnet.client.port import GroupCalls
     from cartnet.replica.status import Status
     from cartnet.supervisor.seating import Changed
     from cartnet.topology.groups import Topology
@@ -33,6 +32,15 @@ def changes(words: list[str]) -> bool:
     return False
 
 
+class InventoryClient(Protocol):
+    """Less than a group's client: ``ctl --url`` has only a console to ask."""
+
+    def call(
+        self, call: str, args: dict[str, Any], /, *, resend: bool
+    ) -> Awaitable[msgspec.Raw]:
+        """Ask the inventory's leader."""
+
+
 class Commanded(Protocol):
     """A cluster, as far as commands concern it; what is refused raises Refused.
 
@@ -46,7 +54,7 @@ class Commanded(Protocol):
     def everyone(self) -> Topology: ...
 
     @property
-    def inventory(self) -> GroupCalls: ...
+    def inventory(self) -> InventoryClient: ...
 
     async def statuses(self) -> Sequence[Status]: ...
 

@@ -7,7 +7,7 @@ is reached by another way.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
 import msgspec
 
@@ -18,9 +18,6 @@ from cartnet.replica.status import Status
 from cartnet.tools.failure import ToolError
 from cartnet.tools.web import Web, item_path
 from cartnet.topology.groups import Group, Kind, Member, Topology
-
-if TYPE_CHECKING:
-    pass
 
 
 class GroupSeen(msgspec.Struct):
