@@ -71,7 +71,8 @@ def items(count: int) -> Iterator[Command]:
 def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
     """Append commands to the logs of a stopped group, and apply them; count them."""
     text = (cluster.folder / "cartnet.ini").read_text()
-    topology = parse(text, "cartnet.ini").topology
+    configuration = parse(text, "cartnet.ini")
+    topology, log_kept = configuration.topology, configuration.timing.log_kept
     now = int(time.time())
     payloads = [msgspec.Raw(msgspec.json.encode(Stamped(now, c))) for c in commands]
     ends = set()
@@ -90,7 +91,10 @@ def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
             [Entry(index, term, each) for index, each in enumerate(payloads, last + 1)]
         )
         while some := tuple(islice(entries, AT_ONCE)):
-            done(store.write(Write(entries=some, commit_index=some[-1].index)))
+            written = done(store.write(Write(entries=some, commit_index=some[-1].index)))
+            # As a running replica would have.
+            through = max(0, min(written.flushed_index, some[-1].index - log_kept))
+            done(store.write(Write(sync=False, compact_through=through)))
         done(store.close())
     assert len(ends) == 1, f"the logs of {group} end differently"
     return len(payloads)

@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager
 from dataclasses import asdict, replace
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any, Final
@@ -88,6 +89,17 @@ def wait_until_settled(cluster: Cluster) -> None:
     for group in cluster.groups:
         cluster.wait_until_leads(cluster.members(group)[0])
         cluster.wait_until_caught_up(group)
+
+
+def wait_until_checked(cluster: Cluster) -> None:
+    """Wait until large files have had the recount that follows a start."""
+
+    def is_checked(name: str) -> bool:
+        log = (cluster.folder / "logs" / f"{name}.log").read_text()
+        return log.rfind("the tables are checked") >= log.rfind("the tables are large")
+
+    for name in cluster.addresses:
+        eventually(partial(is_checked, name), f"{name} has checked its tables", 0.2)
 
 
 @contextmanager
@@ -212,6 +224,7 @@ class Shop:
 
     def measure(self, work: Work, timing: Timing) -> Load:
         with self.fresh() as cluster:
+            wait_until_checked(cluster)
             leader = cluster.wait_for_leader("s1")
             pid = {name: process.pid for name, process in cluster.processes.items()}
             pid["clients"] = os.getpid()
