@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from cartnet.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.shop import answers, state
 from cartnet.shop.answers import Frozen, Refusal
+from cartnet.shop.layout import interned
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -106,7 +107,7 @@ def with_quantity(
     else:
         # Several may come with one entry: no two have the same place.
         last = lines[-1].added_index if lines else 0
-        lines = (*lines, state.CartLine(item, max(index, last + 1), quantity))
+        lines = (*lines, state.CartLine(interned(item), max(index, last + 1), quantity))
     return state.Cart(cart.username, cart.version + 1, None, lines)
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, lru_cache
 from hashlib import blake2b
 from operator import attrgetter
 from typing import (
@@ -26,6 +26,7 @@ import msgspec
 from msgspec.structs import astuple
 
 from cartnet import versions
+from cartnet.limits import CATALOGUE_ITEMS_MAX
 
 if TYPE_CHECKING:
     from cartnet.seams import Cursor
@@ -197,6 +198,13 @@ class Table:
     def delete(self, rows: int = 1) -> str:
         """The statement that deletes the rows of so many keys."""
         return f"DELETE FROM {self.name} WHERE {' OR '.join([self.where_key] * rows)}"
+
+
+@lru_cache(CATALOGUE_ITEMS_MAX)
+def interned(name: str | int) -> Any:
+    """Return one object for all equal names of lines: carts share their items' ids,
+    which then are in the processor's cache. Python 3.12 never frees what it interns."""
+    return name
 
 
 def hashed(row: Row) -> int:

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar, cast
 import msgspec
 
 from cartnet.limits import OBJECTS_KEPT_MAX, STATEMENT_ROWS
-from cartnet.shop.layout import LAYOUTS, Layout, Row, Table
+from cartnet.shop.layout import LAYOUTS, Layout, Row, Table, interned
 from cartnet.shop.rows import Changes, differences
 from cartnet.shop.state import Cart
 
@@ -242,7 +242,8 @@ class Tables:
             return known[key]
         if layout.lines is not None:
             self.cursor.execute(layout.find_lines, layout.key_columns(key))
-            lines = tuple([layout.line(*line) for line in self.cursor.fetchall()])
+            rows = self.cursor.fetchall()
+            lines = tuple([layout.line(interned(ln[0]), *ln[1:]) for ln in rows])
             made = msgspec.structs.replace(made, lines=lines)
             self.held += len(lines)
         known[key] = made

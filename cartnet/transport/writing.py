@@ -25,7 +25,7 @@ class Outlet:
         self._write_some = stream.socket.send if plain else None
         self.reactor = stream.reactor if plain else None
 
-    def write(self, data: bytes) -> None:
+    def write(self, data: bytes | bytearray) -> None:
         """Write data, whole, now or as the other side reads."""
         stream = self._stream
         # TLS has other bytes on the socket than are written.
@@ -38,7 +38,7 @@ class Outlet:
                 return
             self._write_some = None
             data = data[sent:]
-        stream.write(data)
+        stream.write(bytes(data))
 
 
 class Outbox:
@@ -69,7 +69,7 @@ class Outbox:
         """Write now, as before a stream is closed."""
         gathered, self._gathered = self._gathered, {}
         for outlet, data in gathered.items():
-            outlet.write(bytes(data))
+            outlet.write(data)
 
     def drop(self, outlet: Outlet) -> None:
         """Forget what has not left by an outlet."""

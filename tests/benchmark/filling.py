@@ -91,7 +91,9 @@ def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
             [Entry(index, term, each) for index, each in enumerate(payloads, last + 1)]
         )
         while some := tuple(islice(entries, AT_ONCE)):
-            written = done(store.write(Write(entries=some, commit_index=some[-1].index)))
+            written = done(
+                store.write(Write(entries=some, commit_index=some[-1].index))
+            )
             # As a running replica would have.
             through = max(0, min(written.flushed_index, some[-1].index - log_kept))
             done(store.write(Write(sync=False, compact_through=through)))
