@@ -715,6 +715,10 @@ DECISION_FRESH_SECONDS: Final = 1.0
 """For how long a decision of the inventory shows a shard's leader that the next one can
 be had too, so that a checkout may begin without asking."""
 
+SETTLEMENTS_REMEMBERED_MAX: Final = 1_024
+"""The last checkouts that a coordinator has finished. A survey that they have overtaken
+finds them pending; to finish one again has six replicas read it from their files."""
+
 SURVEY_SECONDS: Final = 1.0
 """How often a shard's leader looks for pending orders that nobody waits for."""
 

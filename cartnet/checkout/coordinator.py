@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, assert_never
 
@@ -21,6 +22,7 @@ from cartnet.limits import (
     SETTLEMENT_RETRY_SECONDS_MAX,
     SETTLEMENT_RETRY_SECONDS_MIN,
     SETTLEMENTS_AT_ONCE_MAX,
+    SETTLEMENTS_REMEMBERED_MAX,
     SURVEY_SECONDS,
 )
 from cartnet.shop import orders
@@ -130,6 +132,7 @@ class Coordinator:
         self._leads = False
         self._leading: Deferred[None] | None = None
         self._settlements: dict[_Way, _Settlement] = {}
+        self._settled: deque[_Way] = deque(maxlen=SETTLEMENTS_REMEMBERED_MAX)
         self._turns = Turns(SETTLEMENTS_AT_ONCE_MAX)
         self._group_id: str | None = None
         self._finished_index = 0
@@ -233,7 +236,8 @@ class Coordinator:
         self._surveyed = survey
         self._group_id, self._finished_index = survey.group_id, survey.finished_index
         for begun in survey.pending:
-            if _way(begun) not in self._settlements:
+            way = _way(begun)
+            if way not in self._settlements and way not in self._settled:
                 self._begin(_Settlement(self._saga(begun)))
         for returning in survey.returning:
             if _way(returning) not in self._settlements:
@@ -279,6 +283,7 @@ class Coordinator:
             # Without a turn: some orders may never be decided.
             await pause(self._clock, backoff.next())
         del self._settlements[settlement.way]
+        self._settled.append(settlement.way)
         settlement.end()
 
     async def _return(self, saga: Return) -> None:

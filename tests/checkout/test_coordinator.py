@@ -12,8 +12,10 @@ from cartnet.limits import (
     SETTLEMENTS_AT_ONCE_MAX,
     SURVEY_SECONDS,
 )
+from cartnet.shop import orders
 from cartnet.shop.answers import CheckoutBegun, Order, Refusal, ReturnBegun
 from cartnet.shop.commands import CancelOrder, FinishCheckout, Taken
+from cartnet.topology.shop import Terms
 from tests.checkout.world import REQUEST_TIMEOUT, World
 
 
@@ -107,6 +109,55 @@ class CoordinatorTests(SynchronousTestCase):
 
         self.assertEqual(self.world.pending(), ())
         self.assertEqual(len(self.world.placed()), 1)
+
+    def test_overtaken_survey(self) -> None:
+        """What was finished while a survey was read is not finished again."""
+        self.world.inventory.holds = True
+        checkout = self._checkout()
+        store = self.world.shard.members["s1r0"]
+        read, held = store.read, []
+
+        def slowly(query, *, stale):
+            held.append(read(query, stale=stale))
+            held[-1].pause()
+            return held[-1]
+
+        self.patch(store, "read", slowly)
+        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.inventory.deliver()
+        self.successResultOf(checkout)
+
+        held[0].unpause()
+
+        self.assertEqual(list(self.world.inventory.on_their_way), [])
+
+    def test_no_search_for_nothing(self) -> None:
+        """Surveys search only after something has happened to an order."""
+        self.successResultOf(self._checkout())
+        self.world.clock.advance(SURVEY_SECONDS)
+        searches = []
+        self.patch(orders, "pending", lambda tables: searches.append(tables) or ())
+
+        self.world.fill("ada", A=1)
+        self.world.clock.advance(SURVEY_SECONDS)
+        self.assertEqual(searches, [])
+
+        self.world.begin("ada")
+        self.world.clock.advance(SURVEY_SECONDS)
+        self.assertEqual(len(searches), 1)
+
+    def test_hold_ends_in_a_quiet_shop(self) -> None:
+        """Time alone is enough for an unpaid order's stock to go back."""
+        self.tearDown()
+        self.world = World(Terms(payment_seconds=5))
+        self.world.register("ada")
+        self.world.fill("ada", A=2)
+        self.successResultOf(self._checkout())
+
+        self.world.clock.pump([SURVEY_SECONDS] * 4)
+        self.assertEqual(self.world.stock_of("A"), 98)
+        self.world.clock.pump([SURVEY_SECONDS] * 2)
+        self.assertEqual(self.world.stock_of("A"), 100)
 
     def test_cancelled_before_its_checkout_is_heard_of(self) -> None:
         """Who cancels an order at once is told so when its stock is back, though the
