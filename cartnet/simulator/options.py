@@ -88,6 +88,7 @@ class Options:
     :ivar delay_min: of links, as ``delay_mean`` and ``split`` (:class:`Link`).
     :ivar disk: how fast disks are.
     :ivar objects_kept: how many objects a replica keeps in memory.
+    :ivar many_digests: members record digests every few entries, in long turns.
     :ivar target: the one group that is troubled, None for all of them.
     :ivar faults: which kinds there are.
     :ivar pause_seconds: the mean time between two faults.
@@ -127,6 +128,7 @@ class Options:
     former: Path | None = None
     large_files: bool = False
     changes: bool = False
+    many_digests: bool = False
     sale: int = 0
     roaming: bool = False
     following: bool = False
@@ -224,6 +226,7 @@ def draw(seed: int, former: Path | None = None) -> Options:
         user_timeout=Random(f"{seed} user timeout").random() < 0.7,
         former=former if Random(f"{seed} upgrade").random() < UPGRADED else None,
         large_files=Random(f"{seed} large files").random() < 0.3,
+        many_digests=Random(f"{seed} digests").random() < 0.3,
         changes=Random(f"{seed} changes").random() < CHANGING,
         sale=random.choice((0, 0, 0, 8, 30)),
         roaming=random.random() < 0.5,

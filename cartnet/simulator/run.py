@@ -13,6 +13,7 @@ from twisted.python.monkey import MonkeyPatcher
 
 from cartnet import versions
 from cartnet.limits import LOGIN_DELAY_SECONDS_MAX, UNACKNOWLEDGED_SECONDS_MAX
+from cartnet.replica import flushing
 from cartnet.shop import tables
 from cartnet.simulator.checks import settling
 from cartnet.simulator.checks.resources import excess
@@ -21,6 +22,7 @@ from cartnet.simulator.cluster import SimulatedCluster
 from cartnet.simulator.faults.nemesis import Nemesis
 from cartnet.simulator.faults.rollout import Rollout
 from cartnet.simulator.release import load
+from cartnet.storage import digest
 from cartnet.workload.crowd import Crowd
 from cartnet.workload.findings import Incorrect, Stuck, Tally
 from cartnet.workload.watcher import SILENCE_SECONDS_MAX
@@ -146,6 +148,9 @@ class Run:
         told, status = "", 0
         gc.collect()  # What earlier runs in this process have left is not this one's.
         bounds = MonkeyPatcher((tables, "OBJECTS_KEPT_MAX", self._options.objects_kept))
+        if self._options.many_digests:
+            bounds.addPatch(digest, "DIGEST_ENTRIES_BATCHED", 32)
+            bounds.addPatch(flushing, "FLUSH_TURN_ENTRIES_PER_TICK", 1)
         try:
             with bounds, self.cluster.logs.unhandled():
                 self._live(minutes)

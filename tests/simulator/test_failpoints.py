@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.replica import driver
+from cartnet.replica import flushing
 from cartnet.simulator.cluster import SimulatedCluster
 from cartnet.simulator.disk import Speed
 from cartnet.simulator.faults.disks import Disks
@@ -166,7 +166,7 @@ class FailpointTests(SynchronousTestCase):
 
     def tour(self, *points: Any) -> None:
         # Or a checkout empties its cart before any table has held its lines.
-        self.patch(driver, "UNFLUSHED_TICKS_MAX", 1)
+        self.patch(flushing, "UNFLUSHED_TICKS_MAX", 1)
         tour = Tour(points)
         outcome = tour.run(0)
 

@@ -35,7 +35,9 @@ class Pinned:
     options: dict[str, Any] = field(default_factory=dict)
 
     def run(self, name: str | None, seed: int) -> Outcome:
-        drawn = replace(draw(seed), large_files=False, changes=False)
+        drawn = replace(
+            draw(seed), large_files=False, changes=False, many_digests=False
+        )
         drawn = replace(drawn, **self.options)
         if name is None:
             return Run(seed, drawn).run(MINUTES)
@@ -203,6 +205,8 @@ PINNED = {
     "M111": pinned(1, "R5 S4", **BUSY),
     "M112": pinned(1, "S4", "crash", **BUSY, log_kept=5),
     "M113": pinned(2, "R12", "product pause", **BUSY),
+    "M114": pinned(1, "R8", "slow disk", **SLOW_DISK),
+    "M115": pinned(1, "S4 R5", **BUSY, many_digests=True),
     "M120": pinned(1, "R9", "transfer", **CHANGING),
     "M121": pinned(1, "R9", "transfer", **CHANGING),
     "M122": pinned(1, "R9", "transfer", **CHANGING),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -12,6 +13,7 @@ from cartnet.consensus.timing import DISK_STALL_SECONDS
 from cartnet.errors import Refused
 from cartnet.limits import HAND_OVER_SECONDS_MAX
 from cartnet.simulator.cluster import SMALL, SimulatedCluster
+from cartnet.storage import digest
 from tests.simulator.running import assert_clean
 from tests.simulator.shopper import Shopper
 
@@ -86,11 +88,46 @@ class StalledDiskTests(SynchronousTestCase):
         )
         self.assertEqual(self.quantity(), 2)
 
+    def test_followers_are_enough(self) -> None:
+        """What needs memory alone is answered at once, and outlives the leader."""
+        self.cluster.do(self.add("before"))
+        self.stall("s1r0")
+        began = self.cluster.world.clock.seconds()
+
+        for n in range(5):
+            self.cluster.do(self.add(f"during {n}"))
+
+        self.assertLess(self.cluster.world.clock.seconds() - began, 0.2)
+        self.cluster.kill("s1r0", power_lost=True)
+        self.assertEqual(self.quantity(), 6)
+
+    def test_turns(self) -> None:
+        """Members write the tables of one digest one after the other, and all in time
+        for a dispute."""
+        self.patch(digest, "DIGEST_ENTRIES_BATCHED", 128)
+        world, names = self.cluster.world, ("s1r0", "s1r1", "s1r2")
+        recorded = {}
+
+        def notice(name: str, sql: str) -> None:
+            if sql.startswith("INSERT INTO digests"):
+                recorded.setdefault(name, world.clock.seconds())
+
+        for name in names:
+            world.hosts[name].disk.before[partial(notice, name)] = None
+        for n in range(128):
+            self.cluster.do(self.add(f"key {n}"))
+        self.cluster.run_until(lambda: len(recorded) == 3, seconds_max=1)
+
+        first, second, third = (recorded[name] for name in names)
+        self.assertTrue(first + 0.2 < second + 0.1 < third < first + 0.4, recorded)
+
     def test_calls_in_hand(self) -> None:
         """What the leader had in hand is unknown, not refused: it was done, once; and
         what was acknowledged before, during and after the stall is all there."""
         self.cluster.do(self.add("before"))
+        self.cluster.run_for(1)
         self.stall("s1r0")
+        self.begin("before")  # This key has to be read from the file, and all wait.
         in_hand = [self.begin(f"in hand {n}") for n in range(5)]
 
         self.cluster.run_until(lambda: all(in_hand), seconds_max=4)

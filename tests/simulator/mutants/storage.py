@@ -224,3 +224,22 @@ def _(replace: Replace) -> None:
         return former(self, query)
 
     former = replace(Driver, "read", read)
+
+
+@mutant("M114", "the tables are written ahead of the entries that they follow")
+def _(replace: Replace) -> None:
+    def apply(self: Any, entries: Any, written_index: int) -> Any:
+        return former(self, entries, entries[-1].index)
+
+    former = replace(Storage, "apply", apply)
+
+
+@mutant("M115", "later changes overtake those that wait for their member's turn")
+def _(replace: Replace) -> None:
+    def write(self: Any, write: Any) -> Any:
+        cut, self._cut = self._cut, None
+        written = former(self, write)
+        self._cut = cut
+        return written
+
+    former = replace(Storage, "write", write)
