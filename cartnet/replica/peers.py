@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import errno
 from functools import partial
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from twisted.internet import error
 from twisted.internet.defer import Deferred
@@ -31,8 +32,15 @@ if TYPE_CHECKING:
     from cartnet.wire.hello import Identity
 
 
-_ABSENT: Final = (error.ConnectionRefusedError, error.ConnectionClosed, HelloRefused)
-"""What a member says of itself by failing so; a hang or a cut says nothing of it."""
+def _is_absent(failure: Failure) -> bool:
+    """Whether a dial's failure tells of the member; a hang or a cut does not."""
+    why = failure.value
+    # The port of a dying process takes a connection, and resets it a moment later.
+    if isinstance(why, error.ConnectError) and why.osError == errno.ECONNRESET:
+        return True
+    return isinstance(
+        why, error.ConnectionRefusedError | error.ConnectionClosed | HelloRefused
+    )
 
 
 class PeerEvents(Protocol):
@@ -259,7 +267,7 @@ class _Peer:
             self._note_refusal(str(failure.value), self._logger.warn)
         met = self._handshake.peer if self._handshake is not None else None
         leads = met is not None and met.leads
-        if just_lost and not leads and failure.check(*_ABSENT):
+        if just_lost and not leads and _is_absent(failure):
             self._events.peer_absent(self.member.name)
         self._wait()
         self._unreached(self.member.name)

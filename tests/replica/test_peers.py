@@ -1,9 +1,12 @@
 from __future__ import annotations
 
+import errno
 from collections.abc import Callable
 from typing import Any, cast
 
 import msgspec
+from twisted.internet.defer import fail
+from twisted.internet.error import getConnectError
 from twisted.internet.interfaces import IListeningPort
 from twisted.internet.protocol import Factory, Protocol
 from twisted.logger import LogEvent, LogLevel
@@ -16,6 +19,7 @@ from cartnet.limits import (
     RECONNECT_SECONDS_MAX,
     SEND_BUFFER_BYTES_MAX,
 )
+from cartnet.replica import peers
 from cartnet.replica.listener import Listener
 from cartnet.replica.peers import Peers
 from cartnet.simulator.world import World
@@ -268,6 +272,17 @@ class CrashTests(PeersTestCase):
     def test_crash(self) -> None:
         """A member that is gone, port and all, is absent at once."""
         self.connect()
+        self.members["s1r1"].kill()
+        self.run_for(RECONNECT_SECONDS_MAX / 10)
+
+        self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
+
+    def test_port_goes_last(self) -> None:
+        """A dying process's port may still take a connection, which is reset before
+        the dialler hears that it stands."""
+        self.connect()
+        reset = getConnectError((errno.ECONNRESET, "Connection reset by peer"))
+        self.patch(peers, "dial", lambda *_, **__: fail(reset))
         self.members["s1r1"].kill()
         self.run_for(RECONNECT_SECONDS_MAX / 10)
 
