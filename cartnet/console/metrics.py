@@ -163,7 +163,7 @@ class _Reported:
             ("commit_index", "Its commit index.", "commit"),
             ("applied_index", "The last index that it has applied.", "applied"),
             ("lag_entries", "Committed entries that it has yet to apply.", "lag"),
-            ("queue_depth", "Messages and proposals that wait.", "queue_depth"),
+            ("queue_depth", "Reads and proposals that wait.", "queue_depth"),
             ("connections", "Its connections.", "connections"),
             ("database_bytes", "The size of its database.", "database_bytes"),
         ):

@@ -40,7 +40,7 @@ class Status(msgspec.Struct, frozen=True):
     :ivar uptime_seconds: since it has read its file.
     :ivar writes: how many proposals it has answered since then, ``write_p50_ms`` and
         ``write_p99_ms`` how long the last seconds' took; None where there were none.
-    :ivar queue_depth: messages and proposals that wait in it.
+    :ivar queue_depth: reads and proposals that wait in it.
     :ivar stopped: why its group serves nobody until an operator has repaired it, as
         far as it knows; None where it does.
     :ivar version: that its group speaks (:mod:`cartnet.versions`).
