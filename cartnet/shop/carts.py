@@ -13,6 +13,7 @@ from cartnet.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.shop import answers, state
 from cartnet.shop.answers import Frozen, Refusal
 from cartnet.shop.layout import interned
+from cartnet.shop.tables import Memory
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -149,6 +150,13 @@ def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, State
     :param now: the instant to judge by, in Unix seconds.
     """
     found: dict[str, State] = {}
+    if isinstance(tables, Memory):  # A search has the tables written, in each round.
+        for session in sessions:
+            known = tables.get(state.Session, session)
+            if known is not None and known.ends_at > now:
+                cart = find(tables, known.username)
+                found[session] = State(cart.username, cart.version, cart.pending)
+        return found
     for first in range(0, len(sessions), _AT_ONCE):
         some = sessions[first : first + _AT_ONCE]
         marks = ", ".join("?" * len(some))

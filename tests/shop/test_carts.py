@@ -5,7 +5,7 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.limits import CART_LINES_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
-from cartnet.shop import carts
+from cartnet.shop import accounts, carts
 from cartnet.shop.accounts import UNAUTHENTICATED
 from cartnet.shop.answers import Cart, CartLine, Frozen, Refusal
 from cartnet.shop.carts import LINES_TOO_MANY, QUANTITY_TOO_LARGE
@@ -18,6 +18,7 @@ from cartnet.shop.commands import (
     SetQuantity,
 )
 from cartnet.shop.shard import UNKNOWN_ITEM
+from cartnet.shop.tables import Memory, Tables
 from tests.shop.feeding import Group, shard
 
 
@@ -166,7 +167,15 @@ class StatesTests(SynchronousTestCase):
 
     def states(self, *sessions: str) -> dict[str, carts.State]:
         now = self.group.time
-        return self.group.read(lambda c: carts.states(c, sessions, now))
+
+        def both_ways(tables: Tables) -> dict[str, carts.State]:
+            searched = carts.states(tables, sessions, now)
+            for session in sessions:
+                carts.find(tables, accounts.session_user(tables, session, now) or "")
+            self.assertEqual(carts.states(Memory(tables), sessions, now), searched)
+            return searched
+
+        return self.group.read(both_ways)
 
     def test_states(self) -> None:
         """Every session that stands has one: that of its user's cart."""
