@@ -26,7 +26,7 @@ from cartnet.limits import (
     TICKS_CAUGHT_UP_MAX,
 )
 from cartnet.replica.flushing import Flushing
-from cartnet.replica.pending import Proposals, Queries, Read, Reads
+from cartnet.replica.pending import Proposals, Reads
 from cartnet.replica.snapshots import Snapshots
 from cartnet.shop.tables import NotInMemory, Tables
 from cartnet.storage.transaction import Write
@@ -230,11 +230,15 @@ class Driver:
             pass
         except Exception:
             return fail()
-        read = Read(query, Deferred())
-        queries = Queries([read])
-        done = self._storage.read_objects(queries.run)
-        done.addCallback(queries.answer).addErrback(self._fail)
-        return read.answered
+        # One of its own: who gives up must not cancel the flush.
+        answered: Deferred[T] = Deferred()
+
+        def answer(result: Any) -> None:
+            if not answered.called:
+                answered.callback(result)
+
+        self._storage.read_objects(query, self._fail).addBoth(answer)
+        return answered
 
     def check_undisputed(self) -> None:
         """:raises Refused: ``unavailable``, where nobody knows whose tables are right.
@@ -458,7 +462,7 @@ class Driver:
         self._reads.applied(self.raft.applied_index)
         queries = self._reads.take_runnable()
         if queries is not None:
-            done = self._storage.read_objects(queries.run)
+            done = self._storage.read_objects(queries.run, self._fail)
             done.addCallback(queries.answer).addCallback(self._read_more)
             done.addErrback(self._fail)
 

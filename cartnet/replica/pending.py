@@ -145,9 +145,7 @@ class Proposals:
 
 
 @dataclass
-class Read:
-    """A query, and who waits for it."""
-
+class _Read:
     query: Callable[[Tables], Any]
     answered: Deferred[Any]
 
@@ -156,7 +154,7 @@ class Read:
 class Queries:
     """Reads that run together, in one job and over one moment of the file."""
 
-    reads: list[Read]
+    reads: list[_Read]
     results: list[Any] = field(default_factory=list)
 
     def run(self, tables: Tables) -> None:
@@ -192,9 +190,9 @@ class Reads:
         self._timeout = timeout
         self._glance = glance
         self._ticket = 0
-        self._unconfirmed: dict[int, Read] = {}
-        self._confirmed: list[tuple[int, int, Read]] = []
-        self._runnable: list[Read] = []
+        self._unconfirmed: dict[int, _Read] = {}
+        self._confirmed: list[tuple[int, int, _Read]] = []
+        self._runnable: list[_Read] = []
         self._running = 0
         self._deadlines: deque[tuple[float, Deferred[Any]]] = deque()
 
@@ -218,7 +216,7 @@ class Reads:
             )
         self._ticket += 1
         answered: Deferred[Any] = Deferred()
-        self._unconfirmed[self._ticket] = Read(query, answered)
+        self._unconfirmed[self._ticket] = _Read(query, answered)
         self._deadlines.append((self._clock.seconds() + self._timeout, answered))
         return self._ticket, answered
 

@@ -357,10 +357,14 @@ class Storage:
         assert self._reader is not None, "opened first"
         return self._run(self._reader, ReaderJob(query, self._fence))
 
-    def read_objects(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read_objects(
+        self, query: Callable[[Tables], T], failed: Callable[[Failure], object]
+    ) -> Deferred[T]:
         """Run a query over all that is applied by now, beside the writer.
 
         The objects that it reads stay in memory, for a :meth:`glance` the next time.
+
+        :param failed: told if the tables cannot be written first.
         """
         objects = self._behind.objects
         generation = None if self._taking else objects.generation
@@ -375,6 +379,7 @@ class Storage:
             return ran[1]
 
         flushed: Deferred[Any] = succeed(None) if self.flushed else self.flush()
+        flushed.addErrback(failed)
         return flushed.addCallback(lambda _: self.read(run)).addCallback(keep)
 
     def read_entries(

@@ -9,9 +9,11 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.calls.tokens import hashed
 from cartnet.consensus.timing import DISK_STALL_SECONDS
 from cartnet.errors import Refused
-from cartnet.limits import HAND_OVER_SECONDS_MAX
+from cartnet.limits import HAND_OVER_SECONDS_MAX, SESSION_SECONDS_MAX
+from cartnet.shop import carts
 from cartnet.simulator.cluster import SMALL, SimulatedCluster
 from cartnet.storage import digest
 from tests.simulator.running import assert_clean
@@ -100,6 +102,33 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertLess(self.cluster.world.clock.seconds() - began, 0.2)
         self.cluster.kill("s1r0", power_lost=True)
         self.assertEqual(self.quantity(), 6)
+
+    def test_watched_cart(self) -> None:
+        """A watcher's carts come from memory: no disk has to write tables for it."""
+        self.cluster.do(self.add("before"))
+        self.stall("s1r0")
+        self.cluster.do(self.add("during"))
+        replica, session = self.cluster.replicas["s1r0"], hashed(self.shopper.session)
+
+        def states(now: int) -> Any:
+            query = partial(carts.states, sessions=[session], now=now)
+            return self.successResultOf(replica.read(query, stale=True))
+
+        self.assertEqual(states(replica.now()), {session: ("ada", 2, None)})
+        self.assertEqual(states(replica.now() + SESSION_SECONDS_MAX), {})
+
+    def test_failed_stale_read(self) -> None:
+        """An error at which SQLite ends the transaction fails that read alone."""
+
+        def query(tables: Any) -> None:
+            tables.cursor.execute("ROLLBACK")
+            raise MemoryError
+
+        reading = self.cluster.replicas["s1r0"].read(query, stale=True)
+        self.cluster.run_for(0.1)
+
+        self.failureResultOf(reading, MemoryError)
+        self.assertEqual(self.cluster.leader("s1"), "s1r0")
 
     def test_turns(self) -> None:
         """Members write the tables of one digest one after the other, and all in time

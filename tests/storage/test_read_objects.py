@@ -3,6 +3,7 @@
 import pytest
 from msgspec.json import encode
 from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
 
 from cartnet.limits import KEYS_PER_USER_MAX
 from cartnet.shop import accounts, tables
@@ -32,7 +33,7 @@ def reading(tmp_path):
     reader.run = lambda job: run(job).addCallback(
         lambda found: heard.addCallback(lambda _: found)
     )
-    store.read_objects(total)
+    store.read_objects(total, Failure.raiseException)
     yield store, lambda: heard.callback(None)
     store.close()
 
@@ -65,7 +66,9 @@ def test_changed_and_forgotten_meanwhile(reading, monkeypatch):
 def test_made_up_sessions_take_no_room(tmp_path):
     store = storage(tmp_path / "s.db", InlineDisk(), machine_for("shard"))
     store.open()
-    store.read_objects(lambda objects: objects.get(Session, "made up"))
+    store.read_objects(
+        lambda objects: objects.get(Session, "made up"), Failure.raiseException
+    )
     with pytest.raises(NotInMemory):
         store.glance(lambda objects: objects.get(Session, "made up"))
     store.close()
