@@ -346,8 +346,8 @@ entries; what is applied at once waits for its ticks."""
 
 UNFLUSHED_TICKS_MAX: Final = 80
 UNFLUSHED_QUIET_TICKS_MAX: Final = 20
-"""For so long the tables may be behind what was applied; once nothing more is, for the
-second."""
+"""For so long the tables may be behind what was applied: while entries keep coming,
+and after the last one."""
 
 FLUSH_TURNS: Final = 3
 FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
@@ -356,7 +356,7 @@ meanwhile. A turn is longer for more entries."""
 
 AHEAD_ENTRIES_MAX: Final = 8_192
 AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
-"""Entries that a replica applies ahead of its own disk, since a majority's have them,
+"""Entries that a replica applies ahead of its own disk, since a majority has them,
 and the log in its memory meanwhile; beyond either, entries wait for that disk."""
 
 DIGEST_ENTRIES: Final = 1_024
@@ -716,8 +716,8 @@ DECISION_FRESH_SECONDS: Final = 1.0
 be had too, so that a checkout may begin without asking."""
 
 SETTLEMENTS_REMEMBERED_MAX: Final = 1_024
-"""The last checkouts that a coordinator has finished. A survey that they have overtaken
-finds them pending; to finish one again has six replicas read it from their files."""
+"""The last settlements that a coordinator has ended. A survey that a checkout has
+overtaken finds it pending; to finish it again has six replicas read their files."""
 
 SURVEY_SECONDS: Final = 1.0
 """How often a shard's leader looks for pending orders that nobody waits for."""

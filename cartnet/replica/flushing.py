@@ -1,7 +1,8 @@
 """When a replica's tables follow what it has applied.
 
 SQLite has one writer a file, so a replica's log waits while its tables are written. The
-members of a group therefore take turns, by rank: the others are a majority meanwhile.
+members of a group therefore take turns, by rank: of three or five, the others are a
+majority meanwhile. Whatever needs the tables has them written out of turn.
 """
 
 from __future__ import annotations
@@ -9,7 +10,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.limits import (
-    DIGEST_ENTRIES_BATCHED,
     FLUSH_TURN_ENTRIES_PER_TICK,
     FLUSH_TURNS,
     UNFLUSHED_QUIET_TICKS_MAX,
@@ -38,8 +38,8 @@ class Flushing:
         self._turn_ticks_max = raft.ticks.election // (FLUSH_TURNS + 1)
         self._ticks_behind = self._ticks_quiet = 0
         self._applied_index = self._flushed_index = 0
-        # This member's turn comes after so many ticks, or with that entry.
-        self._turn_ticks = self._turn_index = 0
+        # This member's turn comes after so many ticks.
+        self._turn_ticks = 0
 
     @property
     def _turn(self) -> int:
@@ -58,7 +58,7 @@ class Flushing:
             self.begun()
             return
         self._turn_ticks -= 1
-        if self._turn_ticks <= 0 or applied_index >= self._turn_index:
+        if self._turn_ticks <= 0:
             storage.write_cut()
         if applied_index != self._applied_index:
             self._applied_index, self._ticks_quiet = applied_index, 0
@@ -79,7 +79,6 @@ class Flushing:
         turn, index = self._turn, self._raft.applied_index
         ticks = (index - self._storage.flushed_index) // FLUSH_TURN_ENTRIES_PER_TICK
         self._turn_ticks = turn * min(ticks, self._turn_ticks_max)
-        self._turn_index = index + turn * DIGEST_ENTRIES_BATCHED // FLUSH_TURNS
         self.begun()
         written = self._storage.cut()
         if not self._turn_ticks:

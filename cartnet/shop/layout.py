@@ -203,7 +203,10 @@ class Table:
 @lru_cache(CATALOGUE_ITEMS_MAX)
 def interned(name: str | int) -> Any:
     """Return one object for all equal names of lines: carts share their items' ids,
-    which then are in the processor's cache. Python 3.12 never frees what it interns."""
+    which then are in the processor's cache.
+
+    Not ``sys.intern``, whose strings Python 3.12 never frees.
+    """
     return name
 
 

@@ -43,8 +43,8 @@ def parse() -> argparse.Namespace:
     option("--items", type=int, default=1_000)
     option("--lines", type=int, default=5, help="in each cart at first")
     option("--rows", type=int, default=0, help="that nobody uses, besides")
-    option("--warm-up", type=float, default=3, help="seconds before each load counts")
-    option("--seconds", type=float, default=3, help="for which each load counts")
+    option("--warm-up", type=float, default=4, help="seconds before each load counts")
+    option("--seconds", type=float, default=4, help="for which each load counts")
     option("--repeats", type=int, default=3, help="turns, each with all systems")
     option("--kills", type=int, default=30, help="of the leader, for failover")
     option("--alone", action="store_true", help="leave PostgreSQL and etcd out")
@@ -116,7 +116,8 @@ def main() -> None:
         f"{options.users:,} users, {options.items:,} items, carts of {options.lines}"
         f" lines, {options.rows:,} rows besides\n"
         f"repeats: {options.repeats}; each load on fresh data once the processes are"
-        f" calm, {options.warm_up:g} s of warm-up, then {options.seconds:g} s",
+        " calm, between two recounts;"
+        f" {options.warm_up:g} s of warm-up, then {options.seconds:g} s",
         flush=True,
     )
     with ExitStack() as folders:

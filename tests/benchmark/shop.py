@@ -96,7 +96,7 @@ def wait_until_checked(cluster: Cluster) -> None:
 
     def is_checked(name: str) -> bool:
         log = (cluster.folder / "logs" / f"{name}.log").read_text()
-        return log.rfind("the tables are checked") >= log.rfind("the tables are large")
+        return log.rfind("checked, and sound") >= log.rfind("the tables are large")
 
     for name in cluster.addresses:
         eventually(partial(is_checked, name), f"{name} has checked its tables", 0.2)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+from contextlib import suppress
 from typing import Any
 
 from twisted.internet import reactor as _reactor
@@ -11,9 +12,13 @@ from twisted.internet.endpoints import TCP4ServerEndpoint
 from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.task import deferLater
 from twisted.internet.threads import deferToThread
+from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
+from cartnet.outside import SocketNetwork
+from cartnet.replica.gate import Gate
+from cartnet.replica.gated import GatedNetwork
 from cartnet.transport.writing import Outbox, Outlet
 
 reactor: Any = _reactor
@@ -47,6 +52,28 @@ class OutletTests(TestCase):
 
         self.assertEqual(other.recv(100), b"a line\n")
         stream.abortConnection()
+
+    async def test_dialled(self) -> None:
+        """What a replica has gathered leaves before a close, and not with a cut."""
+        for end, expected in (("loseConnection", b"a\nb\n"), ("abortConnection", b"")):
+            network = GatedNetwork(SocketNetwork(reactor), Gate("", reactor, Logger()))
+            server = socket.create_server(("127.0.0.1", 0))
+            self.addCleanup(server.close)
+            endpoint = network.client(f"127.0.0.1:{server.getsockname()[1]}")
+            stream = (await endpoint.connect(Factory.forProtocol(Protocol))).transport
+            other = server.accept()[0]
+            self.addCleanup(other.close)
+            other.settimeout(30)
+
+            stream.write(b"a\n")
+            stream.write(b"b\n")
+            getattr(stream, end)()
+
+            received = b""
+            with suppress(ConnectionResetError), other.makefile("rb", 0) as file:
+                while more := await deferToThread(file.read, 100):
+                    received += more
+            self.assertEqual(received, expected)
 
     async def test_slow_reader(self) -> None:
         """Whoever reads late gets all of it, in order, and then the end."""
