@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
 import socket
-from contextlib import suppress
 from typing import Any
 
 from twisted.internet import reactor as _reactor
@@ -70,7 +70,10 @@ class OutletTests(TestCase):
             getattr(stream, end)()
 
             received = b""
-            with suppress(ConnectionResetError), other.makefile("rb", 0) as file:
+            with (
+                contextlib.suppress(ConnectionResetError),
+                other.makefile("rb", 0) as file,
+            ):
                 while more := await deferToThread(file.read, 100):
                     received += more
             self.assertEqual(received, expected)
