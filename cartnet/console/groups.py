@@ -181,8 +181,8 @@ class _Pace:
 
     def look(self, commit: int, now: float) -> float:
         """Say how many entries a second it has lately grown by."""
-        if not 0 <= commit - self.last < REVISIONS_BEHIND_MAX:
-            # Another majority's, or a group that has begun anew or behind a gap.
+        if not self.last or not 0 <= commit - self.last < REVISIONS_BEHIND_MAX:
+            # The first, another majority's, or of a group begun anew or behind a gap.
             self._seen.clear()
         self.last = commit
         seen = self._seen

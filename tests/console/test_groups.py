@@ -198,6 +198,12 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(self.look(status(A, commit=3)).writes_per_second, 0.0)
         self.assertEqual(self.look(status(A, commit=4)).writes_per_second, 4.0)
 
+    def test_console_that_comes_first(self) -> None:
+        """What a group had committed before it was first heard is no writes."""
+        self.look(status(A, commit=0))
+
+        self.assertEqual(self.look(status(A, commit=1000)).writes_per_second, 0.0)
+
     def test_gap(self) -> None:
         """The indexes that a restore or a recovery leaves out are no writes."""
         self.look(status(A, commit=1000))
