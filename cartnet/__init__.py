@@ -1,3 +1,3 @@
 """A sharded, replicated shop backend in one twistd plugin."""
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"

@@ -27,5 +27,8 @@ ROSTERS: Final = 6
 IDLE: Final = 6
 """From this one on sessions may end by idleness."""
 
-NEWEST: Final = BATCHED
+V7: Final = 7
+"""The version of release 0.6.0. Its new columns, tables and commands wait for it."""
+
+NEWEST: Final = V7
 """What this release speaks at the newest; each file that it opens has this format."""

@@ -32,7 +32,7 @@ class HolderTests(SynchronousTestCase):
         """A process of a cluster is known by the cluster's name."""
         self.assertEqual(
             self.holder_that_says(
-                b"cartnet 0.5.0, cluster demo: 1 replica here; help lists\n> "
+                b"cartnet 0.6.0, cluster demo: 1 replica here; help lists\n> "
             ),
             "demo",
         )

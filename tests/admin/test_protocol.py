@@ -33,7 +33,7 @@ from cartnet.limits import (
 from cartnet.wire.verbs import VERBS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
-GREETING = "cartnet 0.5.0, cluster demo: 6 replicas here; help lists the commands\n> "
+GREETING = "cartnet 0.6.0, cluster demo: 6 replicas here; help lists the commands\n> "
 LOOPBACK = IPv4Address("TCP", "127.0.0.1", 40_000)
 ELSEWHERE = IPv4Address("TCP", "192.0.2.7", 40_000)
 
