@@ -61,6 +61,8 @@ def _row(status: Status, outside: bool) -> list[str]:
         return row  # It is still reading its file.
     if status.stopped is not None:
         row.append("stopped")
+    if status.not_ready is not None:
+        row.append("not ready")
     row.append(f"version={status.version}")
     if status.awaited:
         row.append(f"waits for {' '.join(status.awaited)}")
@@ -102,6 +104,7 @@ def detailed(status: Status) -> list[str]:
             else ()
         ),
         *([f"stopped: {status.stopped}"] if status.stopped is not None else ()),
+        *([f"not ready: {status.not_ready}"] if status.not_ready is not None else ()),
     ]
     return [lines[0], *(f"  {line}" for line in lines[1:])]
 

@@ -169,6 +169,22 @@ def replica_reports(
     )
 
 
+def reasons_not_ready(replicas: Sequence[ReplicaReport]) -> tuple[str, ...]:
+    """Return the replicas' reasons for not being ready that affect this console.
+
+    A reason counts if its replica runs in this process, or if no live member of its
+    group is ready. One bad host must not take the other hosts' consoles out of service.
+    """
+    alive = [each for each in replicas if each.state == "alive"]
+    served = {each.group for each in alive if each.not_ready is None}
+    reasons = (
+        each.not_ready
+        for each in alive
+        if each.not_ready is not None and (each.here or each.group not in served)
+    )
+    return tuple(dict.fromkeys(reasons))
+
+
 class _Pace:
     """How fast a commit index grows.
 

@@ -152,11 +152,18 @@ class _Reported:
         leads = GaugeMetricFamily(
             "cartnet_replica_leads", "1: it leads.", labels=["group", "replica"]
         )
+        ready = GaugeMetricFamily(
+            "cartnet_replica_ready",
+            "1: it answers and reports no reason for not being ready.",
+            labels=["group", "replica"],
+        )
         for replica in replicas:
             labels = [replica.group, replica.name]
             up.add_metric(labels, replica.state == "alive")
             leads.add_metric(labels, replica.role == "leader")
+            ready.add_metric(labels, replica.state == "alive" and not replica.not_ready)
         yield up
+        yield ready
         yield leads
         for name, text, field in (
             ("term", "Its term.", "term"),

@@ -58,14 +58,16 @@ class Monitors:
             raise Refused("unavailable", "this console is stopping")
         report = await self._reporter.report()
         silent = {group.name: group.silence for group in report.groups if group.silence}
-        if silent:
+        if silent or report.not_ready:
             told = [
                 f"{text}: {', '.join(names)}"
                 for silence, text in _SILENCES.items()
                 if (names := [name for name in silent if silent[name] == silence])
             ]
-            details = {"groups": [*silent], "causes": silent}
-            raise Refused("unavailable", "; ".join(told), details)
+            details: dict[str, object] = {"groups": [*silent], "causes": silent}
+            if report.not_ready:
+                details["reasons"] = report.not_ready
+            raise Refused("unavailable", "; ".join([*told, *report.not_ready]), details)
         return respond(request, msgspec.json.encode({"status": "ready"}))
 
     async def metrics(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:

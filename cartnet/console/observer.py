@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import msgspec
 from twisted.internet.defer import Deferred
 
-from cartnet.console.groups import Groups, replica_reports
+from cartnet.console.groups import Groups, reasons_not_ready, replica_reports
 from cartnet.console.light import ConservationLight
 from cartnet.console.report import ClusterReport, Conservation
 from cartnet.console.timeline import Timeline
@@ -220,15 +220,17 @@ class Observer:
             found.get(name) or not_alive(topology, name, "unreachable")
             for name in topology.names
         ]
+        replicas = replica_reports(statuses, groups, self._cluster.here)
         return ClusterReport(
             at=self._wall(),
             chaos=self._cluster.chaos,
             cluster=topology.cluster,
             groups=groups,
-            replicas=replica_reports(statuses, groups, self._cluster.here),
+            replicas=replicas,
             conservation=Conservation(),
             load=self._load.report(),
             timeline=(),
+            not_ready=reasons_not_ready(replicas),
         )
 
     def _since(self, position: int) -> ClusterReport:

@@ -138,6 +138,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     :ivar chaos: whether replicas may be paused and isolated here.
     :ivar timeline: oldest first; in a watcher's later reports only what is new to it,
         where an event that it has had may come again, as more is known of it.
+    :ivar not_ready: why this console should get no traffic, apart from silent groups.
     """
 
     at: float
@@ -148,6 +149,7 @@ class ClusterReport(msgspec.Struct, frozen=True):
     conservation: Conservation
     load: LoadReport
     timeline: tuple[Event, ...]
+    not_ready: tuple[str, ...] = ()
 
 
 class Sample(msgspec.Struct, frozen=True):

@@ -52,6 +52,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar ahead_seconds: where it leads, by how much log time is ahead of its group's
         clocks, most of which were wrong once.
     :ivar removed: it is a member no more, and may be stopped.
+    :ivar not_ready: why it cannot serve every request although it runs, such as "the
+        database is read-only"; None if it can.
     """
 
     name: str
@@ -82,6 +84,7 @@ class Status(msgspec.Struct, frozen=True):
     waits: str | None = None
     ahead_seconds: int = 0
     removed: bool = False
+    not_ready: str | None = None
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

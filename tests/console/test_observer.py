@@ -149,6 +149,7 @@ class ObserverTests(SynchronousTestCase):
                 "conservation",
                 "load",
                 "timeline",
+                "not_ready",
             ],
         )
         replica = event["replicas"][2]

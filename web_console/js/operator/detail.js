@@ -98,8 +98,9 @@ export class Detail {
     setText(this.role, alive
       ? `${replica.role} of ${group.name}, term ${replica.term}`
       : `${group.name} has ${group.alive} of ${voters(group)} without it`);
-    this.stopped.hidden = !replica.stopped;
-    setText(this.stopped, replica.stopped ? `${sentence(replica.stopped)}.` : "");
+    const problem = replica.stopped ?? replica.not_ready;
+    this.stopped.hidden = !problem;
+    setText(this.stopped, problem ? `${sentence(problem)}.` : "");
     this.commands.show(this.name);
     this.reason.hidden = report.chaos;
     for (const { write, always, value } of this.facts) {

@@ -93,6 +93,8 @@ export class Overview {
 
 /** The cluster's health as a tone, a title and a sentence. */
 export function health(report) {
+  const unready = notReady(report);
+  if (unready) return unready;
   if (inDatabase(report)) return healthOfDatabase(report);
   const named = (groups) => groups.map(groupName).join(" and ");
   const begun = (text) => text.replace(/^the /, "The ");
@@ -125,6 +127,16 @@ export function health(report) {
       `Not there: ${gone.join(", ")}.`];
   }
   return ["ok", "Everything works.", "Every group has a leader and all its replicas."];
+}
+
+/** The health notice if this console or any replica says why it is not ready, else null. */
+function notReady({ replicas, not_ready: own = [] }) {
+  const unready = replicas.filter((replica) => replica.not_ready);
+  const reasons = new Set([...own, ...unready.map((replica) => replica.not_ready)]);
+  if (!reasons.size) return null;
+  const names = unready.map(({ name }) => name).join(", ") || "this console";
+  return ["bad", `Not ready: ${names}.`,
+    [...reasons].map((reason) => `${sentence(reason)}.`).join(" ")];
 }
 
 /** The same where a database has the shop: a balancer leads while that answers. */
