@@ -1,11 +1,13 @@
-"""The release that people have, held against today's code.
+"""Compatibility tests that compare today's code with the released versions.
 
-``0.1.0.tar.xz`` is that release's source as ``git archive`` makes it of its commit,
-which the archive names::
+Each ``VERSION.tar.xz`` is the output of ``git archive`` for that release's commit,
+limited to the files that run it and the pages that list its interfaces. The archive
+names its commit::
 
-    xz -dc tests/released/0.1.0.tar.xz | git get-tar-commit-id
+    xz -dc tests/released/0.5.0.tar.xz | git get-tar-commit-id
 
-So a shallow clone can run it, too. It is never changed: a later release adds its own.
+A shallow clone can therefore run the releases, too. An archive never changes: a later
+release adds its own.
 """
 
 from __future__ import annotations
@@ -17,22 +19,31 @@ import tarfile
 from functools import cache
 from pathlib import Path
 from tempfile import mkdtemp
+from typing import Final
 
-ARCHIVE = Path(__file__).with_name("0.1.0.tar.xz")
+FIRST: Final = "0.1.0"
+LATEST: Final = "0.5.0"
+RELEASES: Final = (FIRST, LATEST)
 
 
-@cache
-def source() -> Path:
-    """Unpack and compile the release, once a process.
-
-    As the first entry of ``PYTHONPATH`` the folder is that release, installed.
-    """
-    folder = Path(mkdtemp(prefix="cartnet-released-"))
-    atexit.register(shutil.rmtree, folder, ignore_errors=True)
-    with tarfile.open(ARCHIVE) as archive:
+def extract(name: str, folder: Path) -> None:
+    """Unpack the archive ``NAME.tar.xz`` of this package into a folder."""
+    with tarfile.open(Path(__file__).with_name(f"{name}.tar.xz")) as archive:
         # Python has no filters before 3.11.4, and Debian 12 has 3.11.2.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
+
+
+def source(release: str = FIRST) -> Path:
+    """Return a folder that, as the first entry of ``PYTHONPATH``, is that release."""
+    return _install(release)
+
+
+@cache
+def _install(release: str) -> Path:
+    folder = Path(mkdtemp(prefix=f"cartnet-{release}-"))
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    extract(release, folder)
     # As pip does: processes that start at once would all compile it.
     compileall.compile_dir(folder / "cartnet", quiet=1)
     return folder
