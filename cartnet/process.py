@@ -139,6 +139,9 @@ class Process(Service):
         if self._console is not None:
             self._console.listen()
         self._greet(admin_note, is_new)
+        for line in configuration.warnings:
+            self._logger.warn("{line}", line=line)
+            say(f"warning  {line}")
         if self._console is not None:
             self._console.start()
 

@@ -19,7 +19,7 @@ from typing_extensions import override
 
 from cartnet import __version__
 from cartnet.limits import GARBAGE_OBJECTS_MIN
-from cartnet.observability.terminal import complain, give_up
+from cartnet.observability.terminal import complain, escape_unencodable_output, give_up
 from cartnet.topology.configuration import ConfigurationError, load
 from cartnet.topology.placement import make_plan
 from cartnet.topology.wanted import Wanted
@@ -95,6 +95,7 @@ class Options(usage.Options):
 
     @override
     def postOptions(self) -> None:
+        escape_unencodable_output()
         if not __debug__:
             give_up(
                 "python -O takes out the checks that stop a faulty replica: start"

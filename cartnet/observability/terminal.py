@@ -6,9 +6,29 @@ these write to the streams that the process was started with.
 
 from __future__ import annotations
 
+import codecs
 import contextlib
+import io
+import json
 import sys
 from typing import NoReturn, TextIO
+
+
+def escape_unencodable_output() -> None:
+    """Make standard output escape what its encoding lacks, instead of raising."""
+    codecs.register_error("cartnet.escape", _escape)
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="cartnet.escape")
+
+
+def _escape(error: UnicodeError) -> tuple[str | bytes, int]:
+    """Replace one character with its JSON escape, so that JSON output stays valid."""
+    assert isinstance(error, UnicodeEncodeError)
+    character = error.object[error.start]
+    if "\udc80" <= character <= "\udcff":
+        # This stands for a byte of a file name that the locale cannot decode.
+        return character.encode("ascii", "surrogateescape"), error.start + 1
+    return json.dumps(character)[1:-1], error.start + 1
 
 
 def say(line: str) -> None:

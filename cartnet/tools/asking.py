@@ -189,7 +189,7 @@ def operator_password(given: Path | None, configuration: Configuration) -> str:
         return configuration.operator_password
     path = given or configuration.operator_password_file
     try:
-        return path.read_text("utf-8").strip()
+        return path.read_text("utf-8-sig").strip()
     except (OSError, UnicodeDecodeError) as error:
         reason = error.strerror if isinstance(error, OSError) else "expected UTF-8"
         hint = ""

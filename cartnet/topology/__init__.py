@@ -5,6 +5,7 @@ Read in this order::
     address.py        host:port, and the lexical order that decides who should lead
     groups.py         groups, members, the topology
     book.py           who the members are by now, as their logs say
+    ini_text.py       encodings, line ends and common typing mistakes in an ini file
     settings.py       an ini file's sections, with errors that say what to do
     shop.py           on which terms the shop sells
     receivers.py      webhooks and mail

@@ -31,6 +31,7 @@ from cartnet.topology.groups import (
     Topology,
     group_of_addresses,
 )
+from cartnet.topology.ini_text import decode
 from cartnet.topology.listening import listening
 from cartnet.topology.receivers import Mail, Webhook, mail_of, names, webhooks_of
 from cartnet.topology.settings import SET, Section, sections_of
@@ -107,6 +108,7 @@ class Configuration:
     :ivar backups: where they are made, or None.
     :ivar listen: where replicas listen, or None for their own addresses.
     :ivar source: the file's name, for messages.
+    :ivar warnings: one line for each setting that is valid but probably a mistake.
     """
 
     topology: Topology
@@ -133,6 +135,7 @@ class Configuration:
     backups: Backups | None = None
     listen: Binding | None = None
     source: str = FILE_NAME
+    warnings: tuple[str, ...] = field(default=(), compare=False)
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
@@ -183,11 +186,9 @@ def load(path: Path | None = None) -> Configuration:
             f"{path}: expected at most {CONFIGURATION_BYTES_MAX} bytes"
         )
     try:
-        text = content.decode("utf-8-sig")
-    except UnicodeDecodeError as error:
-        raise ConfigurationError(
-            f"{path}: expected UTF-8 text; byte {error.start + 1} is not"
-        ) from None
+        text = decode(content)
+    except ValueError as error:
+        raise ConfigurationError(f"{path}: {error}") from None
     return parse(text, str(path))
 
 
@@ -225,8 +226,8 @@ def parse(text: str, source: str) -> Configuration:
             cluster.name_text("name", "demo"),
             _groups(sections) if engine is None else _fronts(sections),
         ),
-        data=Path(cluster.text("data", "db")),
-        logs=Path(cluster.text("logs", "logs")),
+        data=cluster.path("data", "db"),
+        logs=cluster.path("logs", "logs"),
         prefer=cast(Prefer, cluster.choice("prefer", "lexical", ("lexical", "none"))),
         secret=(secret or "").encode(),
         other_secret=None if other is None else other.encode(),
@@ -255,7 +256,8 @@ def parse(text: str, source: str) -> Configuration:
     )
     check_places(configuration)
     check_exposure(configuration)
-    return configuration
+    warnings = (line for section in sections.values() for line in section.warnings)
+    return replace(configuration, warnings=tuple(warnings))
 
 
 def _groups(sections: dict[str, Section]) -> tuple[Group, ...]:
@@ -334,7 +336,7 @@ def _backups(section: Section) -> Backups | None:
     hours, keep = section.whole("hours", 24, 1, 8_760), section.whole("keep", 7, 1, 999)
     if not section.has("folder"):
         return None
-    return Backups(Path(section.text("folder", "-")), hours, keep)
+    return Backups(section.path("folder", "-"), hours, keep)
 
 
 def _proxies(console: Section) -> tuple[str, ...]:
@@ -352,7 +354,7 @@ def _proxies(console: Section) -> tuple[str, ...]:
 
 
 def _pictures(console: Section) -> Path | None:
-    return Path(console.text("pictures", "-")) if console.has("pictures") else None
+    return console.path("pictures", "-") if console.has("pictures") else None
 
 
 def _tls(cluster: Section) -> Tls | None:
@@ -365,7 +367,8 @@ def _tls(cluster: Section) -> Tls | None:
             cluster.refuse(
                 key, f"expected a PEM file; {', '.join(_TLS_KEYS)} go together"
             )
-    return Tls(cast(Literal["offered", "required"], mode), *map(Path, values))
+    paths = (cluster.path(key, "-") for key in _TLS_KEYS)
+    return Tls(cast(Literal["offered", "required"], mode), *paths)
 
 
 def check_places(configuration: Configuration) -> None:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Mapping
 from difflib import get_close_matches
+from pathlib import Path
 from typing import Final, NoReturn
 
 from typing_extensions import override
@@ -12,6 +14,7 @@ from typing_extensions import override
 from cartnet.limits import CONFIGURATION_ERROR_CHARACTERS_MAX
 from cartnet.topology.address import split
 from cartnet.topology.groups import VACANT
+from cartnet.topology.ini_text import first_unprintable, likely_mistake, with_line_feeds
 from cartnet.topology.listening import listening
 
 KEYS: Final[dict[str, tuple[str, ...]]] = {
@@ -114,18 +117,39 @@ class Section:
 
     Every method raises :class:`ConfigurationError`, which names the file, the section,
     the key, the value and what was expected.
+
+    :ivar warnings: one line for each value that is accepted but probably a mistake.
     """
 
     def __init__(self, source: str, name: str, values: Mapping[str, str]) -> None:
         self.source = source
         self.name = name
+        self.warnings: list[str] = []
         self._values = values
+
+    def warn(self, key: str, problem: str) -> None:
+        """Record a warning about ``key``; its value is not shown."""
+        self.warnings.append(f"{self.source}: [{self.name}] {key}: {problem}")
+
+    def warn_of_mistakes(self, known: tuple[str, ...]) -> None:
+        """Warn of values that have swallowed a comment, quotes or an indented key."""
+        for key, value in self._values.items():
+            if mistake := likely_mistake(value):
+                self.warn(key, mistake)
+            for line in value.split("\n")[1:]:
+                other, equals, _ = line.partition("=")
+                if equals and other.strip() in known:
+                    self.warn(
+                        key,
+                        f"the line with {other.strip()} is indented, so it is part of"
+                        " this value",
+                    )
 
     def only(self, known: tuple[str, ...]) -> None:
         """Refuse keys that are not ``known``."""
         for key in self._values:
             if key not in known:
-                meant = get_close_matches(key, known, n=1)
+                meant = get_close_matches(key.lower(), known, n=1)
                 hint = f"; did you mean {meant[0]}?" if meant else ""
                 self.refuse(
                     key, f"unknown key; expected one of {', '.join(known)}{hint}"
@@ -135,9 +159,11 @@ class Section:
         """Refuse the value of ``key``."""
         value = repr(self._values[key]) if key in self._values else "(nothing)"
         # A misspelt key may hold a secret as well as the right one.
-        hides = get_close_matches(key, SECRET_KEYS) or "://" in value
+        hides = get_close_matches(key.lower(), SECRET_KEYS) or "://" in value
         if key in self._values and hides:
             value = "(not shown)"
+        if mistake := likely_mistake(self._values.get(key, "")):
+            expected += f" ({mistake})"
         raise ConfigurationError(
             f"{self.source}: [{self.name}] {shown(key)} = {value}: {expected}"
         )
@@ -145,16 +171,28 @@ class Section:
     def text(self, key: str, default: str) -> str:
         """A text of one line, not empty."""
         value = self._values.get(key, default)
-        if not value or not value.isprintable():
+        if not value or "\n" in value:
             self.refuse(key, "expected one line of printable text, not empty")
+        if character := first_unprintable(value):
+            self.refuse(key, f"expected one line of printable text, not {character}")
         return value
 
     def lines(self, key: str) -> str:
         """A text of one line or more; no such key is an empty one."""
         value = self._values.get(key, "").strip("\n")
-        if not all(line.isprintable() for line in value.split("\n")):
-            self.refuse(key, "expected lines of printable text")
+        if character := first_unprintable(value.replace("\n", "")):
+            self.refuse(key, f"expected lines of printable text, not {character}")
         return value
+
+    def path(self, key: str, default: str) -> Path:
+        """A file or folder. If the locale cannot encode its name, UTF-8 is used."""
+        value = self.text(key, default)
+        encoding = sys.getfilesystemencoding()
+        try:
+            value.encode(encoding)
+        except UnicodeEncodeError:
+            value = value.encode().decode(encoding, "surrogateescape")
+        return Path(value)
 
     def name_text(self, key: str, default: str) -> str:
         """A name that is safe in a file name and on a line."""
@@ -270,7 +308,7 @@ def sections_of(text: str, source: str) -> dict[str, Section]:
         keys that nobody knows.
     """
     sections = {name: Section(source, name, {}) for name in KEYS}
-    for name, values in read_ini(text, source).items():
+    for name, values in read_ini(with_line_feeds(text), source).items():
         shard = _SHARD_SECTION.fullmatch(name)
         known = SHARD_KEYS if shard else KEYS.get(name)
         if _WEBHOOK_SECTION.fullmatch(name):
@@ -283,6 +321,7 @@ def sections_of(text: str, source: str) -> dict[str, Section]:
             )
         sections[name] = Section(source, name, values)
         sections[name].only(known)
+        sections[name].warn_of_mistakes(known)
     return sections
 
 
