@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import io
 import os
 import sys
 import time  # noqa: TID251 (nobody is outside of this)
@@ -14,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from cartnet import __version__
+from cartnet.observability.terminal import escape_unencodable_output
 from cartnet.tools import catalogue_options, ctl, simulate_options, talk
 from cartnet.tools.asking import operator_password
 from cartnet.tools.check_help import CHECK_DESCRIPTION, CHECK_EPILOG
@@ -64,6 +66,7 @@ makes one replica the group's only voter. The others begin anew when they meet i
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a tool; give its exit status."""
+    escape_unencodable_output()
     parsed = _parser().parse_args(arguments)
     try:
         configured = (_configuration(parsed),) if "config" in parsed else ()
@@ -479,6 +482,11 @@ def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _config(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    for line in configuration.warnings:
+        _warn(f"warning: {line}")
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        # The output is a configuration file, and those are UTF-8 in every locale.
+        sys.stdout.reconfigure(encoding="utf-8", errors="surrogateescape")
     sys.stdout.write(f"# {configuration.source}\n{to_ini(configuration)}")
     return 0
 
@@ -496,10 +504,7 @@ def _import_catalog(parsed: argparse.Namespace, configuration: Configuration) ->
         lines = catalogue.bring(parsed, configuration, _progress)
     finally:
         _progress("")
-    text = "".join(f"{line}\n" for line in lines)
-    # Names are in all scripts, and not every terminal knows them.
-    encoding = sys.stdout.encoding or "utf-8"
-    sys.stdout.write(text.encode(encoding, "backslashreplace").decode(encoding))
+    sys.stdout.write("".join(f"{line}\n" for line in lines))
     return 0
 
 
