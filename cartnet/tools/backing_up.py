@@ -24,6 +24,7 @@ from cartnet.replica.copies import Copy, Taken
 from cartnet.roles import group_clients
 from cartnet.shop.layout import LAYOUTS
 from cartnet.shop.machine import machine_for
+from cartnet.storage import owner
 from cartnet.tools import copy_reading, reacting
 from cartnet.tools.backup_file import Rows, Writer, written
 from cartnet.tools.check_report import count
@@ -134,6 +135,8 @@ async def _copy_cluster(
             )
         for group in in_order(configuration.topology):
             await _copy_group(seams, clients[group.name], group, writer, progress, warn)
+        known = (book.seats(group.name) for group in configuration.topology.groups)
+        writer.epoch = max((seats.epoch for seats in known if seats), default=0)
     finally:
         finding.stop()
         for client in clients.values():
@@ -231,6 +234,7 @@ def _copy_files(
             )
             with copy_reading.tables_in(path, group, index) as tables:
                 _write(tables, group, writer)
+                writer.epoch = max(writer.epoch, owner.epoch(owner.read(tables.cursor)))
                 times |= tables.column("SELECT log_time - ahead FROM machine")
     return max(times)
 

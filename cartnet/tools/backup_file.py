@@ -72,6 +72,7 @@ class Contents(msgspec.Struct, frozen=True):
     :ivar made_at: when that was, in Unix seconds.
     :ivar pictures: the names of those that were uploaded.
     :ivar credentials: whether passwords' hashes and programs' tokens are there.
+    :ivar epoch: the greatest epoch of any group (see ``cartnet recover``), or 0.
     """
 
     format: int
@@ -81,12 +82,14 @@ class Contents(msgspec.Struct, frozen=True):
     credentials: bool
     groups: tuple[GroupPart, ...]
     pictures: tuple[str, ...] = ()
+    epoch: int = 0
 
 
 class Writer:
     """Writes the groups one after the other."""
 
     def __init__(self, archive: zipfile.ZipFile, *, credentials: bool) -> None:
+        self.epoch = 0
         self._archive = archive
         self._credentials = credentials
         self._groups: list[GroupPart] = []
@@ -160,6 +163,7 @@ class Writer:
             self._credentials,
             tuple(self._groups),
             tuple(self._pictures),
+            self.epoch,
         )
         self._archive.writestr(CONTENTS, msgspec.json.encode(contents))
         return contents
