@@ -14,6 +14,12 @@ const SOCKETS_MAX = 5; // Of one session: more are refused (limits.py).
 const COUNTING_MS = 300;
 const CROWDED_MS = 5_000;
 const PASSING = new Set(["unavailable", "overloaded", "not_leader", "timeout", "internal"]);
+const LOOPBACK = /^((.+\.)?localhost\.?|127(\.\d+){3}|\[::1\])$/;
+
+/** Whether the server is out of reach for lack of a network. One on this machine needs none. */
+function offline() {
+  return navigator.onLine === false && !LOOPBACK.test(location.hostname);
+}
 
 /**
  * A connection that comes back by itself.
@@ -27,7 +33,7 @@ const PASSING = new Set(["unavailable", "overloaded", "not_leader", "timeout", "
  *   majority;
  * - `crowded`: not connected: this browser's other tabs have all that a session may have;
  * - `reconnecting`: not connected since `since`; the next attempt is in `seconds`;
- * - `offline`: as before, and the browser says that there is no network at all.
+ * - `offline`: not connected, the server is on another machine, and the browser has no network.
  */
 export class Socket extends EventTarget {
   constructor(path = "/ws") {
@@ -53,7 +59,9 @@ export class Socket extends EventTarget {
       else if (this.open) this.channel.postMessage("here");
     });
     addEventListener("online", () => this.retryNow());
-    addEventListener("offline", () => this.lost());
+    addEventListener("offline", () => {
+      if (offline()) this.lost();
+    });
     document.addEventListener("visibilitychange", () => {
       if (!document.hidden) this.retryNow();
     });
@@ -290,7 +298,7 @@ export class Socket extends EventTarget {
     const watches = [...this.watches].filter((watch) => !watch.aside);
     let state = "live";
     if (this.crowded && this.web === null) state = "crowded";
-    else if (this.web === null) state = navigator.onLine === false ? "offline" : "reconnecting";
+    else if (this.web === null) state = offline() ? "offline" : "reconnecting";
     else if (!this.open) state = this.state === "connecting" ? "connecting" : "reconnecting";
     else if (this.doubts.size > 0 || watches.some((watch) => watch.held)) state = "unavailable";
     else if (watches.some((watch) => watch.stale)) state = "stale";
