@@ -7,7 +7,7 @@ from functools import lru_cache
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.shop.layout import TABLES
+from cartnet.shop.state import TABLES
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -19,20 +19,45 @@ _TABLE: Final = re.compile(r"\b(FROM|INTO|JOIN|UPDATE) (?!SET\b|unnest\b)(\w+)")
 
 _ALL: Final = re.compile(r"SELECT \* FROM (\w+)")
 
-_BY_ITEM: Final = "ORDER BY item"
+_COLUMNS: Final = [column for table in TABLES.values() for column in table.columns]
+# Numbers take no collation, so a name that is a number in any table is left out.
+_TEXT_NAMES: Final = {each.name for each in _COLUMNS} - {
+    each.name for each in _COLUMNS if each.type != "TEXT"
+}
+_TEXT: Final = rf"\b(?:\w+\.)?(?:{'|'.join(sorted(_TEXT_NAMES))})\b"
+_BYTEWISE: Final = r'\g<0> COLLATE "C"'
+
+_SORT_KEYS: Final = re.compile(r"(?<=ORDER BY ).*?(?= LIMIT | FOR |$)", re.DOTALL)
+
+_COMPARED: Final = re.compile(
+    rf"{_TEXT}(?= (?:[<>]=?|(?:NOT )?(?:LIKE|BETWEEN)) )"
+    rf"|(?:(?<= [<>] )|(?<= [<>]= )|(?<=MIN\()|(?<=MAX\()){_TEXT}"
+    r"|(?:(?<=LOWER\()|(?<=UPPER\())[\w.?]+"
+)
+"""Text whose order or case matters. Equality is the same in all of a database's
+possible collations, and must stay as written to use an index."""
 
 
 @lru_cache(1_000)
 def translated(sql: str, schema: str) -> bytes:
     """Number the parameters, and give each table its schema.
 
-    Columns are named, since a later release may add some. Items are ordered byte by
-    byte, as by SQLite, whatever is usual in the database.
+    Columns are named, since a later release may add some.
     """
-    sql = _ALL.sub(_named, sql).replace(_BY_ITEM, f'{_BY_ITEM} COLLATE "C"')
+    sql = _ALL.sub(_named, _bytewise(sql))
     named = _TABLE.sub(rf'\1 "{schema}".\2', sql)
     numbers = count(1)
     return re.sub(r"\?", lambda _: f"${next(numbers)}", named).encode()
+
+
+def _bytewise(sql: str) -> str:
+    """Treat text as SQLite does, whatever the database's collation and locale are.
+
+    SQLite orders text by its bytes, knows the case of ASCII letters only, and ignores
+    that case in ``LIKE``.
+    """
+    sql = _SORT_KEYS.sub(lambda keys: re.sub(_TEXT, _BYTEWISE, keys[0]), sql)
+    return _COMPARED.sub(_BYTEWISE, sql).replace(" LIKE ", " ILIKE ")
 
 
 def _named(found: re.Match[str]) -> str:

@@ -53,10 +53,10 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
 def _check_shards(topology: groups.Topology, cursor: Cursor[Any]) -> None:
     cursor.execute(
         "SELECT table_schema FROM information_schema.tables"
-        " WHERE table_name = 'remembered_keys' AND table_schema <> %s ORDER BY 1",
+        " WHERE table_name = 'remembered_keys' AND table_schema <> %s",
         (topology.inventory.name,),
     )
-    there = [schema for (schema,) in cursor.fetchall()]
+    there = sorted(schema for (schema,) in cursor.fetchall())
     named = sorted(shard.name for shard in topology.shards)
     if there and there != named:
         raise OtherShards(

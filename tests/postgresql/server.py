@@ -13,7 +13,15 @@ from pathlib import Path
 from tests.system.clusters import free_ports
 from tests.system.waiting import eventually
 
-BIN = next(iter(sorted(Path("/usr/lib/postgresql").glob("*/bin"), reverse=True)), None)
+
+def _programs() -> Path | None:
+    """Return the folder that ``POSTGRESQL_BIN`` names, or Debian's newest."""
+    if chosen := os.environ.get("POSTGRESQL_BIN"):
+        return Path(chosen)
+    return max(Path("/usr/lib/postgresql").glob("*/bin"), default=None)
+
+
+BIN = _programs()
 
 
 class Server:
@@ -39,9 +47,16 @@ class Server:
         assert not done.returncode, f"{command}: {done.stderr}"
         return done.stdout
 
+    @property
+    def has_icu(self) -> bool:
+        """Whether a database can have an ICU collation, as from version 15 on."""
+        return "--icu-locale" in self.run("initdb", "--help")
+
     def make(self, settings: str = "") -> None:
-        """Make its files."""
-        text = ("--encoding=UTF8", "--locale=C")
+        """Make its files, with a linguistic collation as most real databases have."""
+        text = ["--encoding=UTF8", "--locale=C"]
+        if self.has_icu:
+            text += ["--locale-provider=icu", "--icu-locale=en-US"]
         self.run("initdb", "-D", self.node, "-U", "postgres", "--auth=trust", *text)
         self.configure(
             f"unix_socket_directories = '{self.folder}'\nmax_connections = 200\n"
@@ -87,9 +102,9 @@ class Server:
     def target(self) -> tuple[str, ...]:
         return "-h", str(self.folder), "-p", str(self.port), "-U", "postgres"
 
-    def database(self, name: str) -> str:
+    def database(self, name: str, options: str = "") -> str:
         """Make an empty database; return its address."""
-        self.sql(f'CREATE DATABASE "{name}"')
+        self.sql(f'CREATE DATABASE "{name}" {options}')
         return f"postgresql://postgres@127.0.0.1:{self.port}/{name}"
 
 
