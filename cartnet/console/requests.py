@@ -52,7 +52,11 @@ class Visitor:
 
 
 def is_proxied(request: HttpRequest) -> bool:
-    """Whether who asks is not the one who is connected."""
+    """Whether the request shows signs of having come through a proxy."""
+    # A bare proxy_pass in nginx adds no forwarding header and rewrites Host to its
+    # upstream. It does send HTTP/1.0 with a Connection header, unlike direct clients.
+    if request.clientproto == b"HTTP/1.0" and header(request, "Connection"):
+        return True
     headers = request.requestHeaders.getAllRawHeaders()
     return any(_PROXIES.fullmatch(name) for name, _ in headers)
 
