@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import socket
+import ssl
 
 from cartnet.limits import ADMIN_HOLDER_SECONDS_MAX
 from cartnet.topology.listening import listening
@@ -21,10 +22,19 @@ def holder(endpoint: str) -> str | None:
         return None
     address = (place.host or "localhost", place.port)
     try:
-        with socket.create_connection(address, ADMIN_HOLDER_SECONDS_MAX) as connection:
-            connection.settimeout(ADMIN_HOLDER_SECONDS_MAX)
+        with (
+            socket.create_connection(address, ADMIN_HOLDER_SECONDS_MAX) as plain,
+            _start_tls(plain) if place.encrypted else plain as connection,
+        ):
             greeting = connection.recv(1024)
     except OSError:
         return None
     found = _GREETING.match(greeting)
     return found[1].decode("utf-8", "replace") if found else None
+
+
+def _start_tls(connection: socket.socket) -> ssl.SSLSocket:
+    """Accept any certificate: nothing is sent, and only the greeting is read."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context.wrap_socket(connection)

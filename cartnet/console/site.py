@@ -9,11 +9,13 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, unquote_to_bytes
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IProtocolNegotiationFactory
 from twisted.internet.protocol import connectionDone
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
 from twisted.web import http, server
 from twisted.web.resource import Resource
 from typing_extensions import override
+from zope.interface import implementer
 
 from cartnet.checkout.waiting import within
 from cartnet.console.answers import new_request_id
@@ -140,6 +142,7 @@ class _Connection(ProtocolWrapper):
         self.factory.left(self)
 
 
+@implementer(IProtocolNegotiationFactory)
 class Site(WrappingFactory):
     """What the console's port serves, a bounded number of connections at once.
 
@@ -191,6 +194,13 @@ class Site(WrappingFactory):
         root = _Root(sockets, self._api.resource)
         uploads = Uploads(calls, seams.clock)
         super().__init__(_Site(root, seams, meters, logger, proxies, uploads))
+
+    def acceptableProtocols(self) -> list[bytes]:  # noqa: N802 # Twisted's name
+        """Offer only HTTP/1.1 by ALPN, which is all that :class:`Channel` speaks.
+
+        Twisted's site would also offer HTTP/2 whenever the h2 package is installed.
+        """
+        return [b"http/1.1"]
 
     @override
     def buildProtocol(self, addr: IAddress | None) -> Any:

@@ -300,6 +300,12 @@ class Conversation(protocol.Protocol):
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
+        if self._is_secure and reason is not None:
+            # Imported here because it is slow to import, and few clusters have TLS.
+            from cartnet.transport.handshake import describe_failure
+
+            if (why := describe_failure(reason.value)) is not None:
+                self._listener.refused(self.address, f"TLS: {why}")
         self._happens(self._lost)
 
     def _lost(self) -> None:
@@ -472,7 +478,7 @@ class Conversation(protocol.Protocol):
         if names is None:
             return None
         if not names:
-            return "the cluster's processes show a certificate, and it has none"
+            return "it shows no certificate, or one without a DNS subjectAltName"
         as_replica = identity.purpose == "peer" or is_replicas(identity.replica)
         if as_replica and identity.replica not in names:
             return f"its certificate is for {', '.join(sorted(names))}"

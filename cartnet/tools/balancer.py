@@ -12,6 +12,7 @@ import msgspec
 
 from cartnet.limits import LINE_BYTES_MAX
 from cartnet.topology.address import is_loopback, split
+from cartnet.transport.pem import for_replica
 
 if TYPE_CHECKING:
     from cartnet.topology.configuration import Configuration, Tls
@@ -53,11 +54,14 @@ def secure(
 
     :raises OSError: it takes no TLS, or is :class:`Unproven`.
     """
-    authority = str(tls.authority).format(replica="console")
+    authority = for_replica(tls, "console").authority
     try:
         context = ssl.create_default_context(cafile=authority)
     except OSError as error:
         raise Unproven(f"tls_authority: {authority}: {error.strerror}") from None
+    # Verify as the replicas do: an intermediate may be the authority, and the strict
+    # profile of Python 3.13 would reject certificates that they accept.
+    context.verify_flags = ssl.VERIFY_X509_PARTIAL_CHAIN
     context.check_hostname = False  # Certificates name replicas, not hosts.
     try:
         secured = context.wrap_socket(connection)

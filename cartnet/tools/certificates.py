@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from cartnet.tools.failure import ToolError
+from cartnet.transport.pem import read_certificates
 
 AUTHORITY: Final = "authority"
 AUTHORITY_DAYS: Final = 10 * 365
@@ -47,17 +48,10 @@ def _make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[s
         ).add_extension(_SIGNS_CERTIFICATES, critical=True)
         _write(folder / f"{AUTHORITY}.pem", _pem(builder.sign(key, hashes.SHA256())))
         made.append(AUTHORITY)
-    authority = x509.load_pem_x509_certificate(
-        (folder / f"{AUTHORITY}.pem").read_bytes()
-    )
     for name_of in names:
         if (folder / f"{name_of}.pem").exists():
             continue
-        signing = serialization.load_pem_private_key(
-            (folder / f"{AUTHORITY}-key.pem").read_bytes(), None
-        )
-        if not isinstance(signing, ec.EllipticCurvePrivateKey):
-            raise ValueError(f"{AUTHORITY}-key.pem is none of this tool's keys")
+        authority, signing = _load_authority(folder)
         key = _new_key(folder, name_of)
         name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name_of)])
         builder = _certificate(
@@ -74,6 +68,32 @@ def _make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[s
         _write(folder / f"{name_of}.pem", _pem(builder.sign(signing, hashes.SHA256())))
         made.append(name_of)
     return made
+
+
+def _load_authority(
+    folder: Path,
+) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKey]:
+    """Return the authority whose key is in the folder, and that key.
+
+    :raises ValueError: there is none, or it has expired.
+    """
+    key = serialization.load_pem_private_key(
+        (folder / f"{AUTHORITY}-key.pem").read_bytes(), None
+    )
+    if not isinstance(key, ec.EllipticCurvePrivateKey):
+        raise ValueError(f"{AUTHORITY}-key.pem is none of this tool's keys")
+    # The file has two authorities while one replaces the other.
+    for authority in read_certificates(folder / f"{AUTHORITY}.pem"):
+        if authority.public_key() == key.public_key():
+            break
+    else:
+        raise ValueError(f"{AUTHORITY}-key.pem is not the key of {AUTHORITY}.pem")
+    if authority.not_valid_after_utc < datetime.now(UTC):
+        raise ValueError(
+            f"the authority expired on {authority.not_valid_after_utc.date()}; make a"
+            " new one by running this command with a new folder"
+        )
+    return authority, key
 
 
 _SIGNS_CERTIFICATES: Final = x509.KeyUsage(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import socket
 import ssl
-from pathlib import Path
 
 from cartnet.tools.failure import ToolError
 from cartnet.topology.listening import tls_files
@@ -16,12 +15,12 @@ def pinned(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
     :raises ToolError: it is another one, or its file cannot be read.
     :raises OSError: the port takes no TLS.
     """
-    file = tls_files(endpoint)[0]
+    file = tls_files(endpoint).certificate
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     with connection:
         try:
-            text = Path(file).read_text("latin-1")
+            text = file.read_text("latin-1")
             first = text[text.index(ssl.PEM_HEADER) : text.index(ssl.PEM_FOOTER)]
             expected = ssl.PEM_cert_to_DER_cert(first + ssl.PEM_FOOTER)
         except (OSError, ValueError):

@@ -10,6 +10,7 @@ from urllib.parse import quote, urlencode
 import msgspec
 import treq
 from OpenSSL import SSL
+from service_identity import VerificationError
 from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
@@ -152,6 +153,8 @@ def _why(error: Exception) -> str:
     """What a connection failed by, in words."""
     if isinstance(error, (ResponseFailed, TransmissionFailed)) and error.reasons:
         error = error.reasons[0].value
+    if isinstance(error, VerificationError):
+        return "its certificate is for another host name"
     if isinstance(error, SSL.Error):
         if "certificate" in str(error):
             return "its certificate is not one that this machine trusts"

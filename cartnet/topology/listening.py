@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from pathlib import Path
+from typing import NamedTuple
 
 from cartnet.topology.address import PORT_MAX, is_loopback, place
 
@@ -72,11 +74,24 @@ def listening(text: str) -> Listening:
     return Listening(kind, named.get("interface") or None, int(port))
 
 
-def tls_files(text: str) -> list[str]:
-    """Name the files of an ``ssl:`` endpoint string, its certificate's first."""
-    named = _parts(text)[2]
-    key = named.get("privateKey", "server.pem")
-    return [named.get("certKey", key), key, named.get("extraCertChain", key)]
+class TlsFiles(NamedTuple):
+    """The PEM files of an ``ssl:`` endpoint. One file may serve several purposes."""
+
+    certificate: Path
+    key: Path
+    chain: Path
+
+
+def tls_files(text: str) -> TlsFiles:
+    """Return the files that an ``ssl:`` endpoint string names, or their defaults."""
+    _, arguments, named = _parts(text)
+    positional = [each for each in arguments if "=" not in each]
+    given = dict(zip(("port", "privateKey", "certKey"), positional, strict=False))
+    given |= named
+    key = given.get("privateKey", "server.pem")
+    certificate = given.get("certKey", key)
+    chain = given.get("extraCertChain", certificate)
+    return TlsFiles(Path(certificate), Path(key), Path(chain))
 
 
 def _parts(text: str) -> tuple[str, list[str], dict[str, str]]:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from OpenSSL.crypto import X509
 
 TLS_FIRST_BYTE: Final = 0x16
 """What a connection with TLS begins with (RFC 8446, 5.1), and no line of ours."""
@@ -14,14 +17,20 @@ def names_in(transport: Any) -> frozenset[str] | None:
     certificate = getattr(transport, "getPeerCertificate", None)
     if certificate is None:
         return None
-    # Here, since it takes a moment to import, and most clusters have no TLS.
-    from service_identity.hazmat import DNSPattern
-    from service_identity.pyopenssl import extract_patterns
-
     shown = certificate()
-    patterns = () if shown is None else extract_patterns(shown)
+    return frozenset() if shown is None else dns_names(shown)
+
+
+def dns_names(certificate: X509) -> frozenset[str]:
+    """Return the DNS names in a certificate's subjectAltName, in lower case."""
+    # Imported here because it is slow to import, and most clusters have no TLS.
+    from cryptography.x509 import DNSName, SubjectAlternativeName
+
     return frozenset(
-        each.pattern.decode() for each in patterns if isinstance(each, DNSPattern)
+        name.lower()
+        for extension in certificate.to_cryptography().extensions
+        if isinstance(extension.value, SubjectAlternativeName)
+        for name in extension.value.get_values_for_type(DNSName)
     )
 
 

@@ -158,6 +158,8 @@ class Connection(Protocol):
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
+        # A TLS transport raises if it is closed once more.
+        self.connected = False
         if self._ended:
             return
         self._end()

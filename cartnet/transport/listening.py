@@ -34,7 +34,7 @@ def listen(
     if text.startswith("ssl:"):
         from cartnet.transport.renewing import Renewing
 
-        reactor = Renewing(reactor, text, factory)
+        reactor = Renewing(reactor, text, factory, name)
     # Which kinds of endpoint there are is up to plugins, and so is what they raise for
     # a wrong option or an unfit file.
     try:

@@ -11,18 +11,15 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
-from cryptography.x509 import load_pem_x509_certificate
-from OpenSSL.crypto import Error as CryptoError
-from OpenSSL.SSL import Error as TlsError
-from service_identity import VerificationError
-from twisted.internet.interfaces import IHandshakeListener, IStreamClientEndpoint
-from twisted.internet.ssl import (
-    Certificate,
-    CertificateOptions,
-    TLSVersion,
-    optionsForClientTLS,
-    trustRootFromCertificates,
+from OpenSSL import SSL
+from OpenSSL.crypto import X509
+from twisted.internet.interfaces import (
+    IHandshakeListener,
+    IOpenSSLClientConnectionCreator,
+    IOpenSSLServerConnectionCreator,
+    IStreamClientEndpoint,
 )
+from twisted.internet.ssl import CertificateOptions, TLSVersion
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
 from twisted.protocols.tls import BufferingTLSTransport, TLSMemoryBIOFactory
 from twisted.python.failure import Failure
@@ -30,11 +27,17 @@ from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.limits import TLS_TRIED_AGAIN_SECONDS
+from cartnet.transport.handshake import (
+    CertificateRejected,
+    describe_failure,
+    negotiate_leniently,
+    verify_peers,
+)
+from cartnet.transport.pem import contents, for_replica, read_certificates
 from cartnet.wire.hello import HelloRefused
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from datetime import datetime
     from pathlib import Path
 
     from twisted.internet.defer import Deferred
@@ -61,62 +64,78 @@ class Credentials:
 
     def __init__(self, tls: Tls, name: str) -> None:
         self.required = tls.mode == "required"
-        paths = (tls.certificate, tls.key, tls.authority)
-        self._paths = [type(path)(str(path).format(replica=name)) for path in paths]
-        self._read_at: list[int] = []
-        self._own: dict[str, Any] = {}
-        _refuse_open(self._paths[1])
-        self.load()
+        files = for_replica(tls, name)
+        self._paths = (files.certificate, files.key, files.authority)
+        self._contents = contents(self._paths)
+        _refuse_open(files.key)
+        self._load()
 
-    def load(self) -> None:
-        """Read the files, unless they are as they were.
+    def _load(self) -> None:
+        """Read the files, and use them only if all of them are good.
 
-        :raises OSError: one cannot be read.
-        :raises ValueError: one is no certificate, or no key without a password, or
-            these two do not belong together.
+        :raises OSError: a file cannot be read.
+        :raises TypeError: the key has a password.
+        :raises ValueError: a file is malformed, or the key is not the certificate's.
         """
-        times = [path.stat().st_mtime_ns for path in self._paths]
-        if times == self._read_at:
-            return
-        certificate, key, authority = (path.read_bytes() for path in self._paths)
-        own = load_pem_x509_certificate(certificate)
-        private = load_pem_private_key(key, None)
+        certificate, key, authority = self._paths
+        own, *intermediates = read_certificates(certificate)
+        private = load_pem_private_key(key.read_bytes(), None)
         if private.public_key() != own.public_key():
-            raise ValueError(f"{self._paths[1]} is not the key of {self._paths[0]}")
-        self._authority = Certificate.loadPEM(authority)
-        self._own = {"certificate": own, "privateKey": private}
-        self._read_at = times
+            raise ValueError(f"{key} is not the key of {certificate}")
+        self._authorities = [*map(X509.from_cryptography, read_certificates(authority))]
+        self._own: dict[str, Any] = {
+            "certificate": own,
+            "privateKey": private,
+            "extraCertChain": intermediates,
+        }
 
     def _renew(self) -> None:
         """Read files that are new, or go on with the old ones: the new may come yet.
 
         Each day's look says what is wrong with them (:mod:`cartnet.transport.expiry`).
         """
-        with suppress(OSError, ValueError, TypeError, CryptoError):
-            self.load()
-
-    @property
-    def ends_at(self) -> datetime:
-        """When nobody believes the certificate any more."""
-        ends_at: datetime = self._own["certificate"].not_valid_after_utc
-        return ends_at
+        if (current := contents(self._paths)) != self._contents:
+            self._contents = current
+            with suppress(OSError, ValueError, TypeError):
+                self._load()
 
     def of_dialler(self, name: str) -> Any:
         """What it takes to dial ``name``, which has to be in the certificate there."""
-        self._renew()
-        trusted = trustRootFromCertificates([self._authority])
-        return optionsForClientTLS(name, trusted, extraCertificateOptions=self._own)
+        return self._connection_creator(name)
 
     def of_port(self) -> Any:
         """What it takes to be dialled: shoppers have no certificate to show."""
+        return self._connection_creator(None)
+
+    def _connection_creator(self, dialled: str | None) -> _ConnectionCreator:
         self._renew()
-        return CertificateOptions(
-            **self._own,
-            verify=True,
-            requireCertificate=False,
-            caCerts=[self._authority.original],
-            raiseMinimumTo=TLSVersion.TLSv1_2,
-        )
+        options = CertificateOptions(**self._own, raiseMinimumTo=TLSVersion.TLSv1_2)
+        context = options.getContext()
+        verify_peers(context, self._authorities, dialled)
+        negotiate_leniently(context)
+        return _ConnectionCreator(context, dialled)
+
+
+@implementer(IOpenSSLClientConnectionCreator, IOpenSSLServerConnectionCreator)
+class _ConnectionCreator:
+    """Makes connections that keep the context's verification callback.
+
+    ``optionsForClientTLS`` would install its own, which gives no reason for a failure,
+    and accepts a certificate that has no subjectAltName.
+    """
+
+    def __init__(self, context: SSL.Context, dialled: str | None) -> None:
+        self._context = context
+        self._dialled = dialled
+
+    def clientConnectionForTLS(self, tlsProtocol: Any) -> SSL.Connection:  # noqa: N802, N803 # Twisted's names
+        assert self._dialled is not None, "a client knows whom it dials"
+        connection = SSL.Connection(self._context)
+        connection.set_tlsext_host_name(self._dialled.encode())
+        return connection
+
+    def serverConnectionForTLS(self, tlsProtocol: Any) -> SSL.Connection:  # noqa: N802, N803 # Twisted's names
+        return SSL.Connection(self._context)
 
 
 def _refuse_open(key: Path) -> None:
@@ -231,19 +250,16 @@ class _Connection(ProtocolWrapper):
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
-        if not self._taken and self.factory.refused is not None:
+        error = None if reason is None else reason.value
+        falls_back = not self._taken and self.factory.refused is not None
+        if falls_back:
             self.factory.refused()
-        elif reason is not None and reason.check(TlsError, VerificationError):
-            reason = Failure(HelloRefused(f"TLS: {_why(reason.value)}"))
+        why = describe_failure(error)
+        # While TLS is only offered, a peer without it is normal. A bad certificate is
+        # not: it will keep the peer out once TLS is required.
+        if why and (not falls_back or isinstance(error, CertificateRejected)):
+            reason = Failure(HelloRefused(f"TLS: {why}"))
         super().connectionLost(reason)
-
-
-def _why(error: BaseException | None) -> str:
-    """Say in OpenSSL's words what is wrong with a certificate, ours or the other's."""
-    if isinstance(error, VerificationError):
-        return "its certificate is for another name"
-    reasons = error.args[0] if error is not None and error.args else ()
-    return str(reasons[0][-1]) if reasons else "it has ended"
 
 
 if TYPE_CHECKING:

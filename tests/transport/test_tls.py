@@ -16,7 +16,6 @@ from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.task import Clock
 from twisted.internet.testing import StringTransport
 from twisted.internet.threads import deferToThread
-from twisted.logger import formatEvent
 from twisted.protocols.tls import TLSMemoryBIOFactory
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
@@ -28,7 +27,6 @@ from cartnet.topology.book import Book
 from cartnet.topology.configuration import Tls
 from cartnet.topology.groups import Group, Member, Topology
 from cartnet.transport.dialing import Connection, dial
-from cartnet.transport.expiry import DAY_SECONDS, daily_look
 from cartnet.transport.listening import listen
 from cartnet.transport.tls import Credentials, SecureNetwork
 from cartnet.wire.hello import Handshake
@@ -78,12 +76,11 @@ def version_of(port: int, newest: int) -> str:
         return connection.get_protocol_version_name()
 
 
-class TlsTests(TestCase):
+class ReplicaPortCase(TestCase):
     """A replica's port behind a relay that listens."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
-        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 1)
         self.seen: list[bytes] = []
         self.ports: list[Any] = []
         self.lines: list[Any] = []
@@ -114,24 +111,6 @@ class TlsTests(TestCase):
         folder = folder or self.folder
         paths = [folder / each for each in ("{replica}.pem", "{replica}-key.pem")]
         return Tls(mode, *paths, self.folder / "authority.pem")
-
-    def test_renewed_file_by_file(self) -> None:
-        """While new files come, the old ones go on; then the new ones count."""
-        own = self.credentials("s1r0", "required")
-        paths = [self.folder / each for each in ("s1r0.pem", "s1r0-key.pem")]
-        for path in paths:
-            path.unlink()
-        old = own.ends_at
-        own.of_dialler("s1r1")
-        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 90)
-        certificate = paths[0].read_bytes()
-        paths[0].write_bytes(certificate[:200])
-        own.of_port()
-        self.assertEqual(own.ends_at, old)
-
-        paths[0].write_bytes(certificate)
-        own.of_port()
-        self.assertGreater(own.ends_at, old)
 
     def dial(self, credentials: Any, name: str = "s1r1") -> Deferred[Connection]:
         network: Any = SocketNetwork(reactor)
@@ -167,6 +146,33 @@ class TlsTests(TestCase):
         except Exception as error:
             return str(error)
         raise AssertionError("it was let in")
+
+
+class TlsTests(ReplicaPortCase):
+    """With the certificates of ``cartnet certs``."""
+
+    @override
+    def setUp(self) -> None:
+        super().setUp()
+        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 1)
+
+    def test_renewed_file_by_file(self) -> None:
+        """While new files come, the old ones go on; then the new ones count."""
+        own = self.credentials("s1r0", "required")
+        paths = [self.folder / each for each in ("s1r0.pem", "s1r0-key.pem")]
+        for path in paths:
+            path.unlink()
+        old = own._own["certificate"]
+        own.of_dialler("s1r1")
+        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 90)
+        certificate = paths[0].read_bytes()
+        paths[0].write_bytes(certificate[:200])
+        own.of_port()
+        self.assertEqual(own._own["certificate"], old)
+
+        paths[0].write_bytes(certificate)
+        own.of_port()
+        self.assertNotEqual(own._own["certificate"], old)
 
     async def test_nothing_is_readable(self) -> None:
         """Two replicas meet, and whoever listens in between learns no word of it."""
@@ -272,26 +278,6 @@ class TlsTests(TestCase):
             (self.folder / f"old{end}").replace(self.folder / f"s1r1{end}")
         said = await self.refused(self.dial(self.credentials("s1r1", "required")))
         self.assertRegex(said, "TLS: .*certificate expired")
-
-    def test_ends_soon(self) -> None:
-        """The log says it each day, from a month before."""
-        certificates.make(self.folder, "demo", ["s1r2"], 31)
-        clock: Any = Clock()
-        ends_at = self.credentials("s1r2", "required").ends_at.timestamp()
-        seams = replace(
-            outside(reactor),
-            clock=clock,
-            wall=lambda: ends_at - 30.5 * DAY_SECONDS + clock.seconds(),
-        )
-        looking = daily_look(self.tls("required"), ["s1r2"], seams, logger(self.lines))
-        looking.startService()
-        self.assertEqual(self.lines, [])
-        clock.pump([DAY_SECONDS, DAY_SECONDS])
-        looking.stopService()
-
-        self.assertEqual(len(self.lines), 2)
-        said = formatEvent(self.lines[0])
-        self.assertTrue(said.startswith("the certificate of s1r2 ends on 20"), said)
 
     async def test_renewed(self) -> None:
         """New files count from the next connection on."""
