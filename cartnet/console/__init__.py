@@ -20,7 +20,7 @@ Read in this order::
     sheet.py      orders of some days as a file for spreadsheets
     cells.py      what stands in it
     catalogue_file.py  a shop's own file becomes the catalogue, and comes back
-    catalogue_reading.py  it is read where nobody waits
+    catalogue_reading.py  reads it; a workbook in a child process with limits
     pictures.py   items' pictures, uploaded and served
     retrying.py   the calls of an import or a download, across elections
     uploads.py    how large files may be that come in, and how many at once

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, get_args
 import msgspec
 
 from cartnet.console.answers import respond
-from cartnet.console.catalogue_reading import planned
+from cartnet.console.catalogue_reading import read_catalogue
 from cartnet.console.requests import (
     read_query,
     refuse_foreign,
@@ -17,6 +17,7 @@ from cartnet.errors import Refused
 from cartnet.limits import STOCK_MAX
 from cartnet.sheets.heads import columns_of
 from cartnet.sheets.money import Whole
+from cartnet.sheets.planning import Plan, plan
 from cartnet.sheets.reading import Wishes
 from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.writing import DECIMALS, SEPARATORS, rows_of
@@ -31,7 +32,6 @@ if TYPE_CHECKING:
 
     from cartnet.console.requests import Calls
     from cartnet.seams import Seams
-    from cartnet.sheets.planning import Plan
     from cartnet.topology.shop import Shop
 
 T = TypeVar("T")
@@ -49,6 +49,7 @@ class CatalogueFile:
         self._calls = calls
         self._seams = seams
         self._decimals = shop.decimals
+        self._currency = shop.currency
 
     async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Answer what comes of a file, which counts as a whole or not at all."""
@@ -59,9 +60,17 @@ class CatalogueFile:
         check, replace = (_flag(query, each) for each in ("check", "replace"))
         known = await self._items(request)
         assert request.content is not None, "it has arrived"
-        wanted: Plan = await self._seams.in_thread(
-            planned, request.content.read(), name, wishes, known, self._decimals
-        )
+        try:
+            wanted: Plan = await self._seams.in_thread(
+                _plan_import,
+                request.content.read(),
+                wishes,
+                known,
+                self._decimals,
+                self._currency,
+            )
+        except Unreadable as refused:
+            raise Refused("bad_request", f"{name}: {refused}") from None
         if wanted.reading.errors.count:
             report = wanted.report(name)
             if check:
@@ -143,6 +152,17 @@ async def confirm_staff(
     :raises Refused: ``unauthenticated``, ``forbidden``; or nobody can tell.
     """
     await insist(calls, clock, request, "list_items", {"after": _LAST}, first=True)
+
+
+def _plan_import(
+    data: bytes,
+    wishes: Wishes,
+    known: list[DescribedItem],
+    decimals: int,
+    currency: str | None,
+) -> Plan:
+    reading = read_catalogue(data, wishes, decimals, currency)
+    return plan(reading, known, wishes.stock, decimals)
 
 
 def _wishes(query: Mapping[str, str]) -> Wishes:

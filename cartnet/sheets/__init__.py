@@ -8,9 +8,12 @@ Read in this order::
     workbooks.py    the same of Excel and LibreOffice
     heads.py        which column says what
     names.py        what columns are called, in exports and price lists
+    platforms.py    the shop platforms whose exports are recognised, as data
     products.py     rows -> what is for sale, in its sizes and colours
+    visibility.py   decides which rows are hidden
     values.py       texts -> an item's fields
     money.py        numbers as people write them
+    currencies.py   recognises the currency in a title or a cell
     text.py         text as spreadsheets and web pages have it
     planning.py     what a file changes in a catalogue, and the parts it is sent in
     report.py       all that, for a terminal and for a page

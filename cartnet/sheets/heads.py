@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -11,15 +10,19 @@ from itertools import chain, islice
 from typing import Final
 
 from cartnet.limits import IMPORT_HEAD_ROWS_MAX
-from cartnet.sheets.names import FIELD_OF, FIELDS, Field, role_of, source_of
+from cartnet.sheets.currencies import can_mean, currency_in
+from cartnet.sheets.names import FIELD_OF, FIELDS, Field, plain, role_of, spellings
 from cartnet.sheets.opening import Row
+from cartnet.sheets.platforms import Platform, recognise
 from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.text import one_line, quoted
 
 _FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")
 
-_TYPES: Final = {"Shopify": "type", "WooCommerce": "kind"}
-"""What a column named Type says: bracelets, or whether there are variants."""
+_PLATFORM_RANK: Final = 1_000
+"""The rank of a platform's own column name: below all names that every file may use."""
+
+_TITLE_CHARACTERS_SHOWN: Final = 200
 
 _NAMED: Final = ("id", "sku", "handle", "name")
 """One of these has to tell whose a row is."""
@@ -33,7 +36,8 @@ class Head:
     :ivar places: of the columns that are used, by what they say.
     :ivar titles: their names, as the file has them.
     :ivar left_out: the names of the others.
-    :ivar source: the shop software that has exported the file, if known.
+    :ivar platform: the shop software that exported the file, or the plain price list.
+    :ivar price_titles: the titles of all columns that could supply the price.
     """
 
     row: int
@@ -41,7 +45,13 @@ class Head:
     places: Mapping[str, int]
     titles: Mapping[str, str]
     left_out: tuple[str, ...]
-    source: str | None
+    platform: Platform
+    price_titles: tuple[str, ...]
+
+    @property
+    def source(self) -> str | None:
+        """The name of the shop software that exported the file, if known."""
+        return self.platform.name
 
     @property
     def is_own(self) -> bool:
@@ -69,16 +79,17 @@ def columns_of(text: str) -> dict[Field, str]:
 
 
 def find_head(
-    rows: Iterator[tuple[int, Row]], wanted: Mapping[Field, str]
+    rows: Iterator[tuple[int, Row]], wanted: Mapping[Field, str], currency: str | None
 ) -> tuple[Head | None, Iterator[tuple[int, Row]]]:
     """Find the columns' names below whatever title there is; return them, and the rows.
 
+    :param currency: the shop's ISO 4217 code, which selects among price columns.
     :raises Unreadable: a column that is wanted is not there.
     """
     top = list(islice(rows, IMPORT_HEAD_ROWS_MAX))
     best, most = None, 1
     for number, row in top:
-        head = _head(number, row, wanted)
+        head = _head(number, row, wanted, currency)
         if len(head.places) > most and any(name in head.places for name in _NAMED):
             best, most = head, len(head.places)
     if best is None:
@@ -90,44 +101,87 @@ def find_head(
     return best, chain((each for each in top if each[0] > best.row), rows)
 
 
-def _head(number: int, row: Row, wanted: Mapping[Field, str]) -> Head:
+def _head(
+    number: int, row: Row, wanted: Mapping[Field, str], currency: str | None
+) -> Head:
     titles = ["" if isinstance(cell, Decimal) else _title(cell) for cell in row]
-    chosen: dict[str, tuple[int, int]] = {}
+    roles = [role_of(title) for title in titles]
+    platform = recognise(spellings(titles), set(_candidates(titles, roles, wanted)))
     for place, title in enumerate(titles):
-        found = role_of(title)
-        if found is not None and FIELD_OF[found[0]] in wanted:
-            found = None
-        for name, each in wanted.items():
-            if _same(each, title):
-                found = name, 0
-        if found is not None and chosen.get(found[0], (math.inf,)) > (found[1],):
-            chosen[found[0]] = found[1], place
-    places = {role: place for role, (_, place) in chosen.items()}
-    source = source_of(titles, set(places))
-    _tidy(places, titles, source)
+        for role, pattern in platform.columns.items():
+            known = roles[place]
+            is_new = known is None or known[0] != role
+            if is_new and re.fullmatch(pattern, plain(title)):
+                roles[place] = role, _PLATFORM_RANK
+    candidates = _candidates(titles, roles, wanted)
+    places = {
+        role: _price_place(ranks, titles, currency) if role == "price" else _best(ranks)
+        for role, ranks in candidates.items()
+    }
+    _tidy(places, titles, platform)
     used = set(places.values())
+    unused = (title for at, title in enumerate(titles) if title and at not in used)
     return Head(
         number,
         tuple(row),
         places,
         {role: titles[place] for role, place in places.items()},
-        tuple(title for at, title in enumerate(titles) if title and at not in used),
-        source,
+        tuple(title[:_TITLE_CHARACTERS_SHOWN] for title in unused),
+        platform,
+        tuple(titles[place] for place in candidates.get("price", ())),
     )
 
 
-def _tidy(places: dict[str, int], titles: list[str], source: str | None) -> None:
+def _candidates(
+    titles: list[str], roles: list[tuple[str, int] | None], wanted: Mapping[Field, str]
+) -> dict[str, dict[int, int]]:
+    """Return, for each role, the rank of every column that could fill it, by place."""
+    candidates: dict[str, dict[int, int]] = {}
+    for place, (title, found) in enumerate(zip(titles, roles, strict=True)):
+        # A currency column also applies to a price column that the owner has named.
+        if found and found[0] != "currency" and FIELD_OF[found[0]] in wanted:
+            found = None
+        for name, each in wanted.items():
+            if _same(each, title):
+                found = name, 0
+        if found is not None:
+            candidates.setdefault(found[0], {})[place] = found[1]
+    return candidates
+
+
+def _best(ranks: Mapping[int, int]) -> int:
+    """Return the place with the lowest rank; of several, the last."""
+    return min(ranks, key=lambda place: (ranks[place], -place))
+
+
+def _price_place(
+    ranks: Mapping[int, int], titles: list[str], currency: str | None
+) -> int:
+    """Choose the price column, preferring one in the shop's currency."""
+    labels = {place: currency_in(titles[place]) for place in ranks}
+    matching = {at: ranks[at] for at in ranks if can_mean(labels[at], currency)}
+    lowest = min(ranks.values())
+    # "Price" beats "List price EUR" and "Price USD", but not "Price EUR".
+    unlabelled = {at: lowest for at in ranks if ranks[at] == lowest and not labels[at]}
+    if lowest in matching.values():
+        return _best(matching)
+    return _best(unlabelled or matching or ranks)
+
+
+def _tidy(places: dict[str, int], titles: list[str], platform: Platform) -> None:
     """Leave out what these columns mean elsewhere."""
     own = {titles[at].lower() for at in places.values()}
-    if source is None and {"id", "name", "price"} <= own:
+    if platform.prefers_id and {"id", "name", "price"} <= own:
         places.pop("sku", None)
     kind = places.pop("type", None)
-    if kind is not None and source in _TYPES:
-        places[_TYPES[source]] = kind
-    if source != "WooCommerce":
+    if kind is not None and platform.type_role is not None:
+        places[platform.type_role] = kind
+    if platform.parent_link != "reference":
         places.pop("parent", None)
     if "group" not in own:
         places.pop("group", None)
+    if "price" not in places:
+        places.pop("currency", None)
 
 
 def _title(cell: str) -> str:

@@ -10,6 +10,8 @@ import re
 import unicodedata
 from typing import Final, Literal, get_args
 
+from cartnet.sheets.currencies import CODES, currency_in
+
 Field = Literal[
     "id",
     "name",
@@ -91,6 +93,8 @@ _NAMES: Final = {
     "|sichtbar|publie|actif|publicado|activo|pubblicato|attivo|gepubliceerd"
     "|opublikowany|publicerad|udgivet|опубликован",
     "status": "status",
+    "visible": "visible|is visible|product visible|is published",
+    "currency": "currency|currency code|wahrung|devise|moneda|valuta",
     "tax": "tax|vat|mwst|ust|tva|iva|btw|moms",
     "group": "group",
     "option": "option|variation name|variation details|variante|variant",
@@ -113,23 +117,17 @@ FIELD_OF: Final[dict[str, Field]] = {
     "own picture": "picture",
     "published": "hidden",
     "status": "hidden",
+    "visible": "hidden",
+    "sellable": "hidden",
+    "listing": "hidden",
+    "variants": "hidden",
+    "members": "hidden",
+    "currency": "price",
     "option 1": "option",
     "option 2": "option",
     "option 3": "option",
 }
 """What a column is used for."""
-
-_SOURCES: Final = (
-    ("cartnet", "id|name|price|stock|hidden|group|option"),
-    ("Shopify", "handle|variant price"),
-    ("Shopify", "url handle|price"),
-    ("PrestaShop", "reference|price tax excl"),
-    ("Odoo", "internal reference|sales price"),
-    ("Square", "item name|variation name"),
-    ("Etsy", "title|currency code|quantity"),
-    ("eBay", "title|custom label"),
-)
-"""Exports, by columns that all of them have."""
 
 _TITLE_CHARACTERS_MAX: Final = 200
 """A longer text is no column's name, whatever comes behind."""
@@ -137,6 +135,7 @@ _TITLE_CHARACTERS_MAX: Final = 200
 _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
 _SIGNS: Final = re.compile(r"[\W_]+")
 _CURRENCY: Final = re.compile(r" (in )?(eur|euro|chf|usd|gbp|pln|sek|dkk|nok|czk|huf)$")
+_ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$")
 
 
 def plain(title: str) -> str:
@@ -164,6 +163,9 @@ def role_of(title: str) -> tuple[str, int] | None:
     for name in (whole, bare, _CURRENCY.sub("", whole), _CURRENCY.sub("", bare)):
         if name in _ROLES:
             return _ROLES[name]
+    for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
+        if name in _ROLES and _ROLES[name][0] == "price" and currency_in(title):
+            return _ROLES[name]
     # Square has one for each place.
     return ("stock", 99) if whole.startswith("current quantity ") else None
 
@@ -173,11 +175,6 @@ def is_known(title: object) -> bool:
     return isinstance(title, str) and role_of(title) is not None
 
 
-def source_of(titles: list[str], roles: set[str]) -> str | None:
-    """Return the shop software that exports such columns."""
-    names = {*map(plain, titles), *map(_bare, titles)}
-    for source, needed in _SOURCES:
-        if names.issuperset(needed.split("|")):
-            return source
-    # It translates its columns' names.
-    return "WooCommerce" if roles >= {"id", "type", "published", "price"} else None
+def spellings(titles: list[str]) -> set[str]:
+    """Return the titles as they are compared, with and without their brackets."""
+    return {*map(plain, titles), *map(_bare, titles)}

@@ -16,7 +16,7 @@ from cartnet.limits import (
     STAGED_ITEMS_MAX,
 )
 from cartnet.sheets.reading import Reading
-from cartnet.sheets.report import Notice, Outcome, Report
+from cartnet.sheets.report import Notice, Outcome, Report, abbreviate
 from cartnet.shop.answers import DescribedItem, Imported
 from cartnet.shop.catalogue import INITIAL_ITEMS
 from cartnet.shop.inventory_commands import StagedItem
@@ -171,6 +171,7 @@ def _outcome(old: DescribedItem | None, new: StagedItem, decimals: int) -> Outco
         written(price, decimals),
         int(str(now("stock"))),
         "changed" if old is not None else "added",
+        hidden=bool(now("hidden")),
     )
 
 
@@ -182,10 +183,7 @@ def _elsewhere(hosts: list[str]) -> Notice:
 
 
 def _empty(items: list[str]) -> Notice:
-    some = ", ".join(items[:IMPORT_SHOWN_ITEMS_MAX])
-    more = len(items) - IMPORT_SHOWN_ITEMS_MAX
     return Notice(
-        "new, and with a stock of 0, since the file names none:"
-        f" {some}{f' and {more} more' if more > 0 else ''}",
+        f"new, and with a stock of 0, since the file names none: {abbreviate(items)}",
         {"stock": "N"},
     )

@@ -21,7 +21,9 @@ _PLAIN: Final = frozenset({"default title", "default", "regular"})
 _TOTALS: Final = frozenset(
     "total totals sum summe gesamt totaal totale suma somme итого".split()
 )
-_HEADS: Final = frozenset({"variable", "grouped"})
+_ROW_ABOVE: Final = "\n"
+"""Stands in for the handle in files whose variants follow their product's row."""
+
 _HASH_DIGITS: Final = 8
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 
@@ -35,6 +37,7 @@ class Product:
     :ivar group: the name of the page that it shares with its other kinds.
     :ivar why_not: why it is left out, if so.
     :ivar wrong: why it cannot be read, if so.
+    :ivar has_own_name: whether the name is in this row, and not inherited.
     """
 
     row: int
@@ -47,6 +50,18 @@ class Product:
     option: str = ""
     why_not: str = ""
     wrong: str = ""
+    has_own_name: bool = False
+
+    @property
+    def reference_keys(self) -> list[str]:
+        """The texts by which a WooCommerce variation can name this row as parent."""
+        number = self.said.get("id", "").removesuffix(".0")
+        return [key for key in (f"id:{number}", self.said.get("sku")) if key]
+
+
+def kind_of(product: Product) -> str:
+    """Return the kind of a row in lower case, such as ``variation``."""
+    return product.said.get("kind", "").split(",")[0].strip().lower()
 
 
 class Products:
@@ -69,7 +84,7 @@ class Products:
                     f"it has {len(row)} cells, and there are {len(columns)} columns: a"
                     " separator within a cell needs quotation marks around the cell"
                 )
-            elif sum(map(bool, product.said.values())) == 1:
+            elif _filled_cells(product) == 1:
                 product.why_not = "nothing stands there but one cell"
             elif _is_total(product):
                 product.why_not = "it is a total"
@@ -88,17 +103,21 @@ class Products:
             if said.get(name) and said[name].casefold() not in _PLAIN
         ]
         family = said.get("handle", "")
-        if family and family in heads and not said.get("name"):
+        platform = self._head.platform
+        key = _ROW_ABOVE if platform.omits_repeated_cells else family
+        if key and key in heads and not said.get("name"):
             if product.price == "" and not options:
                 product.why_not = "it only adds a picture to the product above"
                 return
             # What stands there is one more of the product, not this kind's own.
-            said["picture"] = heads[family].get("picture") or said.get("picture", "")
-            said.update(_inherited(said, heads[family]))
+            said["picture"] = heads[key].get("picture") or said.get("picture", "")
+            said.update(_inherited(said, heads[key]))
             product.name = one_line(said.get("name", ""))
-        elif family:
-            heads[family] = said
-        if self._head.source == "WooCommerce":
+        elif key:
+            heads[key] = said
+        if kind_of(product) in platform.parent_kinds:
+            product.why_not = "it only heads its variants"
+        if platform.parent_link == "reference":
             options = self._woocommerce(product) or options
             family = said.get("parent", "")
         base = product.name
@@ -112,20 +131,15 @@ class Products:
             # Two products may have one name, but not one page.
             own = self._groups.setdefault(base, family) == family
             product.group = base if own else f"{base} ({family})"
-        if product.price == "" and self._head.source and not product.why_not:
+        needs_price = "price" in self._head.places and not platform.allows_empty_price
+        if product.price == "" and needs_price and not product.why_not:
             product.why_not = "it has no price"
 
     def _woocommerce(self, product: Product) -> list[str]:
         """Return what tells a variation from the others of its parent."""
         said = product.said
-        kind = said.get("kind", "").split(",")[0].strip().lower()
-        if kind in _HEADS:
-            product.why_not = "it only heads its variants"
-        if kind != "variation":
-            own = said.get("id", "").removesuffix(".0")
-            for name in (f"id:{own}", said.get("sku")):
-                if name:
-                    self._heads[name] = said
+        if kind_of(product) != "variation":
+            self._heads.update(dict.fromkeys(product.reference_keys, said))
             return []
         parent = self._heads.get(said.get("parent", ""))
         if parent is None:
@@ -160,7 +174,13 @@ def _product(head: Head, number: int, row: Row) -> Product:
         said.get("name", "") if head.is_own else one_line(said.get("name", "")),
         said.get("group", ""),
         said.get("option", ""),
+        has_own_name=bool(said.get("name")),
     )
+
+
+def _filled_cells(product: Product) -> int:
+    """Count the filled cells, except for a currency, which every row may repeat."""
+    return sum(bool(text) for role, text in product.said.items() if role != "currency")
 
 
 def _is_total(product: Product) -> bool:

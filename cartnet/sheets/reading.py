@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from bisect import insort
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -14,6 +15,7 @@ from cartnet.limits import (
     IMPORT_ERRORS_SHOWN_MAX,
     SHOWN_CHARACTERS_MAX,
 )
+from cartnet.sheets.currencies import can_mean, currency_in
 from cartnet.sheets.heads import Head, find_head
 from cartnet.sheets.money import Prices, Whole, prices_of
 from cartnet.sheets.names import FIELD_OF, Field, plain
@@ -23,6 +25,7 @@ from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.report import Column, Notice, Remark
 from cartnet.sheets.text import printable, quoted
 from cartnet.sheets.values import Values, Wrong
+from cartnet.sheets.visibility import Visibility
 from cartnet.shop.inventory_commands import StagedItem
 from cartnet.topology.shop import written
 
@@ -75,7 +78,8 @@ class Reading:
         """Note what is wrong in a row with a field of its item."""
         wanted = "id" if name == "item" else name
         titles = self.head.titles.items()
-        column = next((each for role, each in titles if FIELD_OF[role] == wanted), None)
+        columns = (each for role, each in titles if FIELD_OF[role] == wanted)
+        column = self.head.titles["price"] if name == "price" else next(columns, None)
         self.errors.add(row, column, reason)
 
     @property
@@ -85,18 +89,21 @@ class Reading:
         return tuple(Column(FIELD_OF[role], titles[role]) for role in titles)
 
 
-def read(data: bytes, wishes: Wishes, decimals: int) -> Reading:
+def read(
+    data: bytes, wishes: Wishes, decimals: int, currency: str | None = None
+) -> Reading:
     """Read a whole file.
 
     :param decimals: of the shop's prices.
+    :param currency: the shop's ISO 4217 code, if it has one.
     :raises Unreadable: it is no catalogue.
     """
     first = None
     for table in tables_of(data):
-        head, rows = find_head(table.rows, wishes.columns)
+        head, rows = find_head(table.rows, wishes.columns, currency)
         if head is not None:
             reading = Reading(table, head)
-            _read_items(reading, Products(head).of(rows), wishes, decimals)
+            _read_items(reading, Products(head).of(rows), wishes, decimals, currency)
             return reading
         first = first or next(iter(rows), None)
     number, cells = first or (1, [])
@@ -109,10 +116,16 @@ def read(data: bytes, wishes: Wishes, decimals: int) -> Reading:
 
 
 def _read_items(
-    reading: Reading, products: Iterable[Product], wishes: Wishes, decimals: int
+    reading: Reading,
+    products: Iterable[Product],
+    wishes: Wishes,
+    decimals: int,
+    currency: str | None,
 ) -> None:
+    all_rows: list[Product] = []
     sold: dict[int, Product] = {}
     for product in products:
+        all_rows.append(product)
         if product.wrong:
             reading.errors.add(product.row, None, product.wrong)
         elif product.why_not:
@@ -128,6 +141,10 @@ def _read_items(
         text = f'"{first_number.id}.0" was taken for {first_number.id}'
         reading.notices.append(Notice(f"{text}, and others likewise."))
     prices = _read_prices(reading, sold, wishes, decimals)
+    _check_currency(reading, sold.values(), wishes, currency)
+    visibility = Visibility(reading.head, all_rows, list(sold.values()))
+    for error in visibility.errors:
+        reading.errors.add(error.row, error.column, error.reason)
     values = Values(reading.head)
     rows: dict[str, int] = {}
     for row, product in sold.items():
@@ -140,9 +157,54 @@ def _read_items(
         except Wrong as wrong:
             reading.error(row, wrong.field, str(wrong))
             continue
-        reading.items[row] = StagedItem(price=prices.get(row), **said)
+        reading.items[row] = StagedItem(
+            price=prices.get(row), hidden=visibility.hidden.get(row), **said
+        )
     for change, row in values.changed.items():
         reading.notices.append(Notice(f"{change}, such as in row {row}."))
+    reading.notices += visibility.notices
+
+
+def _check_currency(
+    reading: Reading, sold: Iterable[Product], wishes: Wishes, currency: str | None
+) -> None:
+    """Refuse prices in another currency, unless the owner has named their column."""
+    head = reading.head
+    title = head.titles.get("price")
+    if title is None:
+        return
+    first_rows: dict[str, int] = {}
+    if label := currency_in(title):
+        first_rows[label] = head.row
+    for product in sold:
+        for text in (product.said.get("currency", ""), str(product.price)):
+            if product.price != "" and (label := currency_in(text)):
+                first_rows.setdefault(label, product.row)
+    if currency is None:
+        labels = {*first_rows, *map(currency_in, head.price_titles)} - {None}
+        if len(labels) > 1:
+            text = "The file has several currencies, and [shop] currency is not set"
+            reading.notices.append(Notice(f"{text}. {quoted(title)} was used."))
+        return
+    foreign = next((each for each in first_rows if not can_mean(each, currency)), None)
+    if foreign is None:
+        return
+    text = f"Prices in {foreign} are not converted: {quoted(title)}"
+    if "price" in wishes.columns:
+        reading.notices.append(Notice(f"{text} was read as {currency}."))
+        return
+    chosen = {**wishes.columns, "price": title}
+    columns = ",".join(f"{name}={each}" for name, each in chosen.items())
+    reading.error(
+        first_rows[foreign],
+        "price",
+        f"this is in {foreign}, but the shop sells in {currency}; supply prices in"
+        f" {currency}, or use the amounts unconverted with --columns"
+        f" {shlex.quote(columns)}",
+    )
+    reading.notices.append(
+        Notice(f"{text} can only be read as {currency}.", {"columns": columns})
+    )
 
 
 def _read_prices(
@@ -156,7 +218,9 @@ def _read_prices(
     prices = prices_of(cells, decimals, wanted)
     for row, why in prices.errors.items():
         reading.error(row, "price", why)
-    is_told = prices.are_sure or wishes.prices or reading.head.source
+    is_told = (
+        prices.are_sure or wishes.prices or not reading.head.platform.may_use_cents
+    )
     if decimals and prices.amounts and not is_told:
         reading.notices.append(_meant(sold, prices, decimals))
     if _NET.search(plain(title)):

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Literal
 
 import msgspec
 
+from cartnet.limits import IMPORT_SHOWN_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX
 from cartnet.sheets.text import printable
 
 
@@ -44,10 +45,11 @@ class Notice(msgspec.Struct, frozen=True):
     options: dict[str, str] = {}
 
 
-class Outcome(msgspec.Struct, frozen=True):
+class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     """An item that is new, or another than before.
 
     :ivar price: as the shop writes it, such as ``49.90``.
+    :ivar hidden: whether the item is not for sale.
     """
 
     id: str
@@ -55,6 +57,7 @@ class Outcome(msgspec.Struct, frozen=True):
     price: str
     stock: int
     change: Literal["added", "changed"]
+    hidden: bool = False
 
 
 class Report(msgspec.Struct, frozen=True):
@@ -92,6 +95,15 @@ class Report(msgspec.Struct, frozen=True):
     imported: bool = False
 
 
+def abbreviate(ids: Sequence[str]) -> str:
+    """List the first item ids, and count the rest."""
+    shown = ", ".join(
+        each[:ITEM_ID_CHARACTERS_MAX] for each in ids[:IMPORT_SHOWN_ITEMS_MAX]
+    )
+    more = len(ids) - IMPORT_SHOWN_ITEMS_MAX
+    return f"{shown} and {more} more" if more > 0 else shown
+
+
 def lines_of(report: Report) -> Iterator[str]:
     """Return what a terminal shows of a report."""
     counts = {
@@ -104,7 +116,8 @@ def lines_of(report: Report) -> Iterator[str]:
         yield ", ".join(f"{count} {name}" for name, count in counts.items() if count)
     for item in () if report.imported else report.items:
         sign = "+" if item.change == "added" else " "
-        yield f"{sign} {item.id}  {item.name}  {item.price}  stock {item.stock}"
+        line = f"{sign} {item.id}  {item.name}  {item.price}  stock {item.stock}"
+        yield f"{line}  hidden" if item.hidden else line
     kind = ", ".join(filter(None, (report.format, report.encoding)))
     source = f", from {report.source}" if report.source else ""
     columns = ", ".join(

@@ -27,15 +27,6 @@ _SHORTENED: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
 
 _CONTROLS: Final = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")
 
-_YES: Final = frozenset(
-    "1 true yes y x ja oui si sí wahr vrai verdadero vero sim tak да active".split()
-)
-_NO: Final = frozenset(
-    "0 -1 false no n nein non falsch faux falso não nie nee нет draft archived"
-    " inactive unlisted".split()
-)
-
-
 _EMPTIED: Final = frozenset(
     ("description", "category", "picture", "tax", "group", "option")
 )
@@ -64,7 +55,7 @@ class Values:
         self.changed: dict[str, int] = {}
 
     def of(self, product: Product) -> dict[str, Any]:
-        """Return what a row says of an item, but for its price.
+        """Return what a row says of an item, but for its price and visibility.
 
         :raises Wrong: a cell says what cannot be.
         """
@@ -76,7 +67,6 @@ class Values:
             "description": self._description(product),
             "category": self._category(said),
             "picture": self._picture(product),
-            "hidden": _hidden(said),
             "tax": _tax(said.get("tax", "")),
             "group": product.group,
             "option": product.option,
@@ -131,7 +121,7 @@ class Values:
     def _category(self, said: Mapping[str, str]) -> str:
         """Return one category: an item has no more, and the innermost tells most."""
         text = said.get("category", "")
-        if self._head.source is None or self._head.is_own:
+        if not self._head.platform.has_category_lists:
             return text if self._head.is_own else one_line(text)
         if self._head.source == "Shopify":
             text = said.get("type") or text
@@ -159,31 +149,6 @@ class Values:
 
     def _note(self, change: str, product: Product) -> None:
         self.changed.setdefault(change, product.row)
-
-
-def _hidden(said: Mapping[str, str]) -> bool | None:
-    """Return whether an item is not for sale, by whichever columns say so."""
-    found = [
-        _is_yes("hidden", said.get("hidden", "")),
-        _not(_is_yes("hidden", said.get("published", ""))),
-        _not(_is_yes("hidden", said.get("status", ""))),
-    ]
-    if True in found:
-        return True
-    return False if False in found else None
-
-
-def _not(answer: bool | None) -> bool | None:
-    return None if answer is None else not answer
-
-
-def _is_yes(field: str, text: str) -> bool | None:
-    word = text.casefold().removesuffix(".0")
-    if not word:
-        return None
-    if word not in _YES | _NO:
-        raise Wrong(field, f"expected yes or no, not {quoted(text)}")
-    return word in _YES
 
 
 def _tax(text: str) -> str:

@@ -49,7 +49,8 @@ def sheets_of(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]
         with python_calamine.load_workbook(io.BytesIO(data)) as workbook:
             for name in workbook.sheet_names:
                 sheet = workbook.get_sheet_by_name(name)
-                if sheet.start is not None:
+                if sheet.end is not None:
+                    _check_cells(sheet.end[0] + 1, sheet.end[1] + 1)
                     yield name, _rows(sheet)
     except python_calamine.PasswordError:
         raise Unreadable("it is protected by a password: save it without one") from None
@@ -84,6 +85,9 @@ def _check_size(data: bytes) -> None:
 
     A sheet takes as much as the rectangle that its cells span: a single one that
     somebody has left at the lower right corner makes it 17 thousand million.
+
+    This check gives the usual accidents a precise message. It does not find every
+    such file, so callers also limit the memory of the process that reads.
     """
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as parts:
@@ -101,9 +105,15 @@ def _check_size(data: bytes) -> None:
 
 
 def _check_span(sheet: bytes) -> None:
-    places = _PLACE.findall(sheet)
-    rows = max((int(row) for _, row in places), default=0)
-    columns = max((_number(column) for column, _ in places), default=0)
+    rows, column = 0, b""
+    for place in _PLACE.finditer(sheet):
+        rows = max(rows, int(place[2]))
+        if (len(place[1]), place[1]) > (len(column), column):
+            column = place[1]
+    _check_cells(rows, _number(column))
+
+
+def _check_cells(rows: int, columns: int) -> None:
     if rows * columns > IMPORT_WORKBOOK_CELLS_MAX:
         raise Unreadable(
             f"a sheet reaches over {rows} rows and {columns} columns: delete what"

@@ -7,18 +7,19 @@ from functools import partial
 from os import urandom  # noqa: TID251 (nobody is outside of this)
 from typing import TYPE_CHECKING
 
+from cartnet.console.catalogue_reading import read_catalogue
 from cartnet.errors import Refused
 from cartnet.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.sheets.heads import columns_of
 from cartnet.sheets.planning import Plan, plan
-from cartnet.sheets.reading import Reading, Wishes, read
+from cartnet.sheets.reading import Reading, Wishes
 from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.report import lines_of
 from cartnet.sheets.text import printable
 from cartnet.sheets.writing import rows_of
 from cartnet.tools.asking import UPGRADING, Asking, Shop, ask
 from cartnet.tools.failure import ToolError
-from cartnet.tools.importing import Import, decimals_of, items_of
+from cartnet.tools.importing import Import, PriceUnit, items_of, price_unit_of
 
 if TYPE_CHECKING:
     from argparse import Namespace
@@ -52,26 +53,30 @@ class File:
         except OSError as error:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
-    def read(self, decimals: int) -> None:
-        """Read it for a shop whose prices have so many decimals.
+    def read(self, unit: PriceUnit) -> None:
+        """Read the file for a shop whose prices have the given unit.
 
         :raises ToolError: something is wrong with it.
         """
         try:
-            self._reading = read(self._data, self._wishes, decimals)
+            self._reading = read_catalogue(
+                self._data, self._wishes, unit.decimals, unit.currency
+            )
         except Unreadable as refused:
             raise ToolError(f"{self._path}: {refused}") from None
-        self._decimals = decimals
+        self._decimals = unit.decimals
         self._judge(self._reading)
 
-    def plan(self, known: Iterable[DescribedItem], decimals: Callable[[], int]) -> Plan:
+    def plan(
+        self, known: Iterable[DescribedItem], unit: Callable[[], PriceUnit]
+    ) -> Plan:
         """Hold it against all items there are.
 
-        :param decimals: asks for those of the shop's prices.
+        :param unit: asks for the unit of the shop's prices.
         :raises ToolError: something is wrong with it.
         """
         if self._reading is None:
-            self.read(decimals())
+            self.read(unit())
         assert self._reading is not None, "it has been read"
         planned = plan(self._reading, known, self._stock, self._decimals)
         self._judge(self._reading)
@@ -104,7 +109,7 @@ def bring(
     file = File(parsed.file, parsed.columns, parsed.stock, parsed.prices)
     if parsed.url is None:
         # What is wrong with it is said before anybody is asked for anything.
-        file.read(configuration.shop.decimals)
+        file.read(PriceUnit(configuration.shop.decimals, configuration.shop.currency))
     run_id = urandom(8).hex()
 
     def job(asking: Asking) -> list[str]:
@@ -145,7 +150,7 @@ def export(parsed: Namespace, configuration: Configuration) -> bytes:
         items, _ = items_of(asking, shop)
         decimals = configuration.shop.decimals
         if parsed.url is not None:
-            decimals = decimals_of(asking, shop)
+            decimals = price_unit_of(asking, shop).decimals
         return rows_of(items, decimals, parsed.separator, parsed.decimal)
 
     def run(asking: Asking) -> bytes:

@@ -26,8 +26,11 @@ _DECIMALS_BEFORE: Final = 2
 """Of prices, in shops of releases that do not say it."""
 
 
-class _Shop(msgspec.Struct):
+class PriceUnit(msgspec.Struct, frozen=True):
+    """The decimals and the currency of the shop's prices."""
+
     decimals: int = _DECIMALS_BEFORE
+    currency: str | None = None
 
 
 class _Inventory(msgspec.Struct):
@@ -52,12 +55,12 @@ def items_of(asking: Asking, shop: Shop) -> tuple[list[DescribedItem], bool]:
         args = {"after": page.next}
 
 
-def decimals_of(asking: Asking, shop: Shop) -> int:
-    """Return how many decimals the shop's prices have."""
+def price_unit_of(asking: Asking, shop: Shop) -> PriceUnit:
+    """Ask the shop for the decimals and the currency of its prices."""
     try:
-        return asking.ask(shop, "get_shop", {}, _Shop).decimals
+        return asking.ask(shop, "get_shop", {}, PriceUnit)
     except Refused:
-        return _DECIMALS_BEFORE
+        return PriceUnit()
 
 
 class Import:
@@ -70,13 +73,13 @@ class Import:
     def __init__(
         self,
         asking: Asking,
-        plan: Callable[[Iterable[DescribedItem], Callable[[], int]], Plan],
+        plan: Callable[[Iterable[DescribedItem], Callable[[], PriceUnit]], Plan],
         run_id: str,
         progress: Callable[[str], object],
     ) -> None:
         """
-        :param plan: holds the file against all items; the second argument finds out how
-            many decimals prices have.
+        :param plan: holds the file against all items; the second argument asks the shop
+            for the unit of its prices.
         :param run_id: what makes this run's batch and keys its own.
         :param progress: is told how far it is.
         """
@@ -112,7 +115,7 @@ class Import:
     def _bring(self, shop: Shop, *, replace: bool, check: bool) -> Imported | None:
         if self.planned is None:
             items, knows_all = items_of(self._asking, shop)
-            self.planned = self._plan(items, lambda: decimals_of(self._asking, shop))
+            self.planned = self._plan(items, lambda: price_unit_of(self._asking, shop))
             if not knows_all:
                 self._begin_singly(self.planned, replace=replace)
         if self._singly is None:
@@ -159,6 +162,11 @@ class Import:
             raise ToolError(
                 f"the inventory is {UPGRADING}: --replace can be had once that is done;"
                 " nothing was imported"
+            )
+        if any(item.hidden for item in planned.items):
+            raise ToolError(
+                f"the inventory is {UPGRADING} and cannot hide items until that is"
+                " done, but the file has hidden items; nothing was imported"
             )
         self._singly = Putting(
             self._asking, planned.items, self._run_id, self._progress

@@ -263,6 +263,7 @@ class Shopping:
             folder,
             metrics_token,
             pictures=pictures,
+            shop=settings,
             proxies=proxies,
         )
         self.learn()

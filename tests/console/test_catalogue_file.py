@@ -89,6 +89,20 @@ class CatalogueFileTests(SynchronousTestCase):
         again = self.send(PRICES).json
         self.assertEqual((again["unchanged"], again["items"]), (2, []))
 
+    def test_currency(self) -> None:
+        """The shop's currency selects the price column, in a workbook too."""
+        folder = asset_folder(Path(self.mktemp()))
+        self.shopping = Shopping(folder, settings=Shop(currency="EUR"))
+        self.addCleanup(self.shopping.stop)
+        self.bearer = f"Bearer {self.shopping.operator()}"
+        rows = [["id", "name", "Price EUR", "Price USD"], ["mug", "Mug", "8", "9"]]
+
+        self.assertEqual(self.send(excel(rows)).status, 200)
+        refused = self.send("id,name,Price USD\nmug,Mug,9\n")
+
+        self.assertEqual(refused.refusal, (400, "bad_request"))
+        self.assertEqual(self.items()["mug"]["price"], 800)
+
     def test_wrong_file(self) -> None:
         """Nothing of a file counts in which something is wrong: a check shows all of
         it, and an import is refused."""

@@ -90,7 +90,7 @@ def excel(rows: Cells, *, above: int = 0, sheets: int = 1, more: str = "") -> by
     return _zipped(parts)
 
 
-def libreoffice(rows: Cells) -> bytes:
+def libreoffice(rows: Cells, *, more: str = "") -> bytes:
     """The same as LibreOffice saves it."""
     lines = "".join(
         "<table:table-row>"
@@ -117,8 +117,8 @@ def libreoffice(rows: Cells) -> bytes:
             f' manifest:media-type="{kind}"/>'
             "</manifest:manifest>",
             "content.xml": f"<office:document-content{names}><office:body>"
-            f'<office:spreadsheet><table:table table:name="S1">{lines}</table:table>'
-            "</office:spreadsheet></office:body></office:document-content>",
+            f'<office:spreadsheet><table:table table:name="S1">{lines}{more}'
+            "</table:table></office:spreadsheet></office:body></office:document-content>",
         }
     )
 

@@ -224,6 +224,13 @@ class OlderInventoryTests(ImportingTests):
         with self.assertRaisesRegex(ToolError, said):
             self.bring(shop, table(9) + "A,,2.00,\n")
 
+    def test_hidden_items(self) -> None:
+        """Such an inventory would put hidden items on sale, so it gets nothing."""
+        shop = Shop(older=True)
+        with self.assertRaisesRegex(ToolError, "hidden items; nothing was imported"):
+            self.bring(shop, "id,name,price,hidden\nA,Apples,1.00,yes\n")
+        self.assertEqual(shop.items, {})
+
     def test_replace(self) -> None:
         """Nothing is removed one by one."""
         with self.assertRaisesRegex(ToolError, "--replace .*; nothing was imported"):

@@ -19,6 +19,11 @@ const OTHERWISE = {
   prices: { whole: "Yes, 50 means 50.00", cents: "Yes, 50 means 0.50" },
 };
 
+/** The label of the button that applies a notice's option, if it has one. */
+function optionLabel(name, value) {
+  return name === "columns" ? "Use these amounts unconverted" : OTHERWISE[name]?.[value];
+}
+
 /** Why the file cannot come in: by row and cause. */
 export function troubles({ errors, errors_count: count }) {
   return h("div", { class: "notice bad", role: "alert" }, picture("warning"), h("div", { class: "grow" },
@@ -44,12 +49,12 @@ function reasons(list, count) {
 /** What the owner should know, with a button for what they may mean otherwise. */
 export function noticesOf({ notices }, check) {
   return notices.filter(({ options = {} }) => !options.stock).map(({ text, options = {} }) => {
-    const others = Object.entries(options).filter(([name, value]) => OTHERWISE[name]?.[value]);
+    const others = Object.entries(options).filter(([name, value]) => optionLabel(name, value));
     return h("div", { class: `notice ${others.length ? "accent" : ""}` },
       h("div", { class: "stack-s grow wrap-anywhere" }, h("p", {}, text), others.map(([name, value]) => (
         h("div", {}, h("button", {
           type: "button", class: "button small", onclick: () => check({ [name]: value }),
-        }, OTHERWISE[name][value]))))));
+        }, optionLabel(name, value)))))));
   });
 }
 
@@ -61,11 +66,12 @@ export function itemsTable({ items, added, changed }, known) {
     h("table", { class: "table", "aria-label": "Items in the file" },
       h("thead", {}, h("tr", {}, ["Item", "Price", "Stock", "Change"].map((head, index) => (
         h("th", { scope: "col", class: index === 1 || index === 2 ? "num" : null }, head))))),
-      h("tbody", {}, items.map(({ id, name, price, stock, change }) => {
+      h("tbody", {}, items.map(({ id, name, price, stock, change, hidden }) => {
         const [word, tone] = CHANGES[change];
         return h("tr", {}, h("th", { scope: "row", class: "wrap-anywhere" }, h("bdi", {}, name),
           h("div", { class: "item-id mono" }, id)), h("td", { class: "num" }, money(amountOf(price, decimals))),
-        h("td", { class: "num" }, stockChange(known.get(id)?.stock, stock)), h("td", {}, h("span", { class: `badge ${tone}` }, word)));
+        h("td", { class: "num" }, stockChange(known.get(id)?.stock, stock)), h("td", {}, h("span", { class: `badge ${tone}` }, word),
+          hidden && [" ", h("span", { class: "badge" }, "Hidden")]));
       }))),
     more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more item")}`));
 }
