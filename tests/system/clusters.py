@@ -31,7 +31,7 @@ SAID = re.compile(
     r" (\d+ replicas?|its console, no replica) here\n"
     r"(shop     nc \S+ \d+\n)?"
     r"admin    .+\n"
-    r"(console  http://127\.0\.0\.1:\d+/\n)?"
+    r"(console  https?://127\.0\.0\.1:\d+/\n)?"
     r"(operator password in db/operator-password\n)?"
     r"(serving after \d+\.\d s: [a-z0-9 ]+ leads?\n)?"
     r"(stopped(; data is in db/)?\n)?"

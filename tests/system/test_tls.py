@@ -6,6 +6,7 @@ import shutil
 import ssl
 import subprocess
 import sys
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
@@ -49,6 +50,46 @@ class TlsTests(SynchronousTestCase):
                 eventually(lambda: refused in cluster.logs(), refused)
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertEqual(ada.call("checkout")["total"], 100)
+            cluster.stop()
+
+    def test_authority_replaced(self) -> None:
+        """The three rounds of docs/deployment.md need no restart, and lose no order.
+
+        A replica is restarted after each step all the same: only new connections show
+        that the files of different hosts fit together.
+        """
+        with running(Path(self.mktemp()), GROUPS) as cluster:
+            old, new, hosts = (cluster.folder / n for n in ("old", "new", "certs"))
+            cluster.tls = REQUIRED.replace("authority.pem", "{replica}-authority.pem")
+            cluster.configure()
+            for folder in (old, new):
+                self.assertEqual(cluster.tool("certs", folder.name).returncode, 0)
+            shutil.copytree(old, hosts)
+            names = (*cluster.addresses, "console")
+
+            def trust(*folders: Path) -> Callable[[str], object]:
+                text = "".join((each / "authority.pem").read_text() for each in folders)
+                return lambda name: (hosts / f"{name}-authority.pem").write_text(text)
+
+            def renew(name: str) -> None:
+                for end in (".pem", "-key.pem"):
+                    shutil.copy(new / f"{name}{end}", hosts)
+
+            for name in names:
+                trust(old)(name)
+            cluster.start_all()
+            with Customer("ada", cluster.balancers) as ada:
+                ada.enter()
+                for change in (trust(old, new), renew, trust(new)):
+                    for host in (names[:2], names[2:]):
+                        for name in host:
+                            change(name)
+                        cluster.do("kill s1r2")
+                        ada.call("add_to_cart", {"item": "A", "quantity": 1})
+                        self.assertEqual(ada.call("checkout")["total"], 100)
+                        cluster.do("start s1r2")
+                        cluster.wait_until_caught_up("s1")
+            self.assertNotIn("TLS:", cluster.logs())
             cluster.stop()
 
     def test_tools(self) -> None:

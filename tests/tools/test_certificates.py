@@ -1,0 +1,45 @@
+"""``cartnet certs`` signs with the right authority, as ``openssl verify`` sees it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cartnet.tools.certificates import make
+from cartnet.tools.failure import ToolError
+from tests.transport.authorities import openssl, root, trust
+
+
+def test_two_authorities(tmp_path: Path) -> None:
+    """Of several authorities in the file, the one that has its key there signs."""
+    make(tmp_path, "shop", [], 1)
+    file, own = tmp_path / "authority.pem", tmp_path / "own.pem"
+    own.write_bytes(file.read_bytes())
+    file.write_bytes(
+        root(tmp_path / "other").certificate.read_bytes() + own.read_bytes()
+    )
+    make(tmp_path, "shop", ["lb0"], 1)
+
+    report = openssl("verify", "-x509_strict", "-CAfile", own, tmp_path / "lb0.pem")
+    assert report.endswith(b"OK\n")
+
+
+def test_key_of_another_authority(tmp_path: Path) -> None:
+    """No certificate is made that nobody would accept."""
+    make(tmp_path, "shop", [], 1)
+    trust(tmp_path / "authority.pem", root(tmp_path / "other"))
+
+    with pytest.raises(ToolError, match=r"is not the key of authority\.pem"):
+        make(tmp_path, "shop", ["lb0"], 1)
+    assert not list(tmp_path.glob("lb0*"))
+
+
+def test_expired_authority(tmp_path: Path) -> None:
+    """Renewing certificates does not help once the authority has expired."""
+    expired = root(tmp_path / "old", days=-1)
+    trust(tmp_path / "authority.pem", expired)
+    (tmp_path / "authority-key.pem").write_bytes(expired.key.read_bytes())
+
+    with pytest.raises(ToolError, match="the authority expired on"):
+        make(tmp_path, "shop", ["lb0"], 1)
