@@ -16,8 +16,10 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.backups.schedule import Schedule
     from cartnet.calls.account_calls import MailLink
     from cartnet.calls.duties import Leading
+    from cartnet.calls.missing_shards import ShardCheck
     from cartnet.client.port import Client
     from cartnet.seams import Seams
     from cartnet.shop.store import Store
@@ -44,17 +46,19 @@ def beside_inventory(
     store: Store,
     logger: Logger,
     broken: Callable[[Failure], None],
+    *,
+    schedule: Schedule | None,
+    shard_check: ShardCheck | None = None,
 ) -> Leading | None:
     """What one process of the cluster does besides, at any time."""
     parts: list[Leading] = []
-    telling = _deliveries(configuration, reactor, seams, clients, store, logger, broken)
+    telling = _deliveries(
+        configuration, reactor, seams, clients, store, logger, broken, shard_check
+    )
     if telling is not None:
         parts.append(telling)
-    if configuration.backups is not None:
-        from cartnet.backups import Schedule
-
-        source = configuration.source
-        parts.append(Schedule(configuration.backups, source, reactor, seams, logger))
+    if schedule is not None:
+        parts.append(schedule.leader_task())
     return Together(*parts) if parts else None
 
 
@@ -66,6 +70,7 @@ def _deliveries(
     store: Store,
     logger: Logger,
     broken: Callable[[Failure], None],
+    shard_check: ShardCheck | None,
 ) -> Leading | None:
     """What tells webhooks and people of orders, if anybody is to be told.
 
@@ -82,7 +87,10 @@ def _deliveries(
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     shards = {shard.name: clients[shard.name] for shard in topology.shards}
     orders = OrderFeed(
-        clients[topology.inventory.name], ShardIds(shards), seams.clock, timeout
+        clients[topology.inventory.name],
+        ShardIds(shards, shard_check),
+        seams.clock,
+        timeout,
     )
     found = receivers(configuration, reactor, seams, logger)
     begin = partial(

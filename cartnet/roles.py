@@ -16,11 +16,12 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, assert_never
 
-from twisted.internet.defer import Deferred, DeferredLock
+from twisted.internet.defer import Deferred, DeferredLock, succeed
 from twisted.logger import Logger
 
 from cartnet.beside import beside_inventory, link_mail
 from cartnet.calls.catalogue import Catalogue
+from cartnet.calls.missing_shards import ShardCheck
 from cartnet.calls.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.client.finding import Finding, tell_differences
 from cartnet.client.group import GroupClient
@@ -42,15 +43,19 @@ from cartnet.storage.owner import Owner, StartError
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcess
 from cartnet.supervisor.seating import Seating, warn_of_other_members
 from cartnet.topology.book import Book
+from cartnet.transport.expiry import certificate_expiries, expiry_warnings
 from cartnet.wire.verbs import RUN_REPLICA
 
 if TYPE_CHECKING:
     from twisted.application.service import IService
     from twisted.python.failure import Failure
 
+    from cartnet.backups.schedule import Schedule
+    from cartnet.client.port import Client
     from cartnet.console.service import Console
     from cartnet.engines import DatabaseGroups
     from cartnet.front.local import LocalClient
@@ -82,10 +87,16 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     seams = secured(configuration, bare, (*plan.replicas, "console")[0], book)
     logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(seams.in_thread, logs.tail)
+    health = process_health(plan, reactor, seams, book, logger)
     groups: DatabaseGroups | None = None
     if configuration.engine is not None:
         groups = database_groups(
-            plan, reactor, seams, logger, lambda why: process.broken(why)
+            plan,
+            reactor,
+            seams,
+            health.schedule,
+            logger,
+            lambda why: process.broken(why),
         )
     supervisor: InProcess | ChildProcesses
     if plan.processes:
@@ -102,7 +113,9 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         # A dozen writer threads hand the interpreter to each other and to the reactor:
         # each hand-over waits for this long.
         sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
-        replicas = Replicas(plan, bare, logs, groups=groups, reactor=reactor, book=book)
+        replicas = Replicas(
+            plan, bare, logs, groups=groups, reactor=reactor, book=book, health=health
+        )
         supervisor = replicas.supervisor = InProcess(
             seams.clock,
             configuration.topology,
@@ -112,6 +125,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
             logger,
             emptied=lambda why: process.emptied(why),
             chaos=configuration.chaos,
+            complete=health.added_to,
         )
 
     def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:
@@ -119,6 +133,9 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
             return groups.clients
         return group_clients(configuration, seams, name, book=book)
 
+    if health.schedule is not None:
+        inventory = clients("backup")[configuration.topology.inventory.name]
+        _run_schedule(health.schedule, inventory, groups, reactor)
     asked = group_clients(configuration, seams, "admin", book=book)
     seen: Mapping[str, GroupClient | LocalClient] = asked
     if groups is None:
@@ -132,7 +149,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         balancers = configuration.topology.balancers.name
         seen = {**groups.clients, balancers: asked[balancers]}
     cluster = cluster_view(plan, seams, supervisor, seen, book)
-    console = make_console(plan, reactor, seams, cluster, clients, logger)
+    console = make_console(plan, reactor, seams, cluster, clients, health, logger)
     process = Process(
         plan,
         reactor,
@@ -145,12 +162,45 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         background=background,
     )
     service = LoggedService(logs.process, process)
-    if configuration.tls is not None:
-        from cartnet.transport.expiry import daily_look
-
-        names = plan.replicas or ("console",)
-        daily_look(configuration.tls, names, seams, logger).setServiceParent(service)
+    expiry_warnings(plan, seams, logger).setServiceParent(service)
     return service
+
+
+def process_health(
+    plan: Plan, reactor: Any, seams: Seams, book: Book, logger: Logger
+) -> ProcessHealth:
+    """Assemble the checks of this process. The caller starts the backup schedule."""
+    configuration, topology = plan.configuration, plan.configuration.topology
+    shard_check = schedule = None
+    if configuration.engine is None:
+        clients = group_clients(configuration, seams, "admin", book=book)
+        directory = clients[topology.balancers.name]
+        shard_check = ShardCheck(configuration, directory, seams, logger)
+        reactor.callWhenRunning(shard_check.start)
+        reactor.addSystemEventTrigger("before", "shutdown", shard_check.stop)
+    hosts_inventory = not plan.processes and {*plan.replicas} & {
+        *topology.inventory.names
+    }
+    if configuration.backups and (configuration.engine is not None or hosts_inventory):
+        from cartnet.backups.schedule import Schedule
+
+        schedule = Schedule(configuration, reactor, seams, logger)
+    return ProcessHealth(
+        seams, shard_check, schedule, partial(certificate_expiries, plan)
+    )
+
+
+def _run_schedule(
+    schedule: Schedule, inventory: Client, groups: DatabaseGroups | None, reactor: Any
+) -> None:
+    """Run the backup schedule from the time that the inventory can be asked."""
+
+    def start() -> None:
+        opened = succeed(None) if groups is None else groups.open()
+        opened.addCallback(lambda _: schedule.start(inventory))
+
+    reactor.callWhenRunning(start)
+    reactor.addSystemEventTrigger("before", "shutdown", schedule.stop)
 
 
 def _warn(logger: Logger, line: str) -> None:
@@ -186,6 +236,7 @@ def database_groups(
     plan: Plan,
     reactor: Any,
     seams: Seams,
+    schedule: Schedule | None,
     logger: Logger,
     broken: Callable[[Failure], None],
 ) -> DatabaseGroups:
@@ -212,7 +263,7 @@ def database_groups(
         passwords,
         logger,
         broken,
-        beside_inventory,
+        partial(beside_inventory, schedule=schedule),
         link_mail(plan.configuration, reactor, seams, logger),
     )
     reactor.callWhenRunning(groups.open)
@@ -252,6 +303,7 @@ def make_console(
     seams: Seams,
     cluster: Cluster,
     clients: Callable[[str], Mapping[str, GroupClient | LocalClient]],
+    health: ProcessHealth,
     logger: Logger,
 ) -> Console | None:
     """Make the console, where this process is to serve one."""
@@ -267,6 +319,7 @@ def make_console(
         seams,
         cluster,
         clients("console"),
+        health,
         logger,
     )
 
@@ -319,6 +372,7 @@ class Replicas:
         reactor: Any = None,
         checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
         book: Book | None = None,
+        health: ProcessHealth | None = None,
     ) -> None:
         """
         :param reactor: what connects to webhooks and mail servers, if there are any.
@@ -326,7 +380,10 @@ class Replicas:
         :param groups: where a database has the groups' objects: what answers for them.
         :param checked_first_bytes: with a larger file a replica starts unchecked.
         :param book: the process's; by default they share one of their own.
+        :param health: the process's; without it, backups and the shard check are off.
         """
+        self._shard_check = health.shard_check if health else None
+        self._schedule = health.schedule if health else None
         self._book = book or Book(plan.configuration.topology)
         self._checked_first_bytes = checked_first_bytes
         self._reactor = reactor
@@ -461,6 +518,7 @@ class Replicas:
                     lambda: store.version,
                     configuration.shop,
                     configuration.mails_links,
+                    self._shard_check,
                 )
                 shards = [shard.name for shard in topology.shards]
                 return DirectoryCalls(
@@ -504,6 +562,8 @@ class Replicas:
                         store,
                         logger,
                         broken,
+                        schedule=self._schedule,
+                        shard_check=self._shard_check,
                     ),
                     receivers=configuration.receivers,
                     idle_minutes=configuration.shop.idle_minutes,

@@ -27,6 +27,7 @@ Read in this order::
     directory.py         a balancer: homes out of its log, the shop out of its router
     router.py            the whole shop API, each call to the group that decides it
     routing.py           the groups, and which one a session is of
+    missing_shards.py    shards that hold data but are not in the configuration
     rights.py            whose session it is, and what they may do
     users.py             whose session it is, remembered for the next two
     audit.py             which calls the audit log has, and what it says of them

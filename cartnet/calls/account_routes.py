@@ -75,7 +75,7 @@ class AccountRoutes:
     async def _create_account(self, asked: Asked) -> object:
         _admit(self._registrations, asked)
         home = await self._homes.assign(asked.args.username, asked.deadline)
-        answer = await self._routing.shards[home].call(
+        answer = await self._routing.shards.home(home).call(
             "create_account",
             _addressed(asked),
             key=asked.request.key or self._routing.new_key(),
@@ -90,7 +90,7 @@ class AccountRoutes:
         _admit(self._guests, asked)
         # Any shard will do, and a session whose token nobody got does no harm.
         home = self._home_of_nobody(self._routing.new_key())
-        return await self._routing.shards[home].call(
+        return await self._routing.shards.home(home).call(
             "create_guest", {}, resend=True, deadline=asked.deadline
         )
 
@@ -116,10 +116,10 @@ class AccountRoutes:
         which counts its failures: it must look like a wrong password.
         """
         home = await self._homes.locate(username, deadline)
-        return self._routing.shards[home or self._home_of_nobody(username)]
+        return self._routing.shards.home(home or self._home_of_nobody(username))
 
     def _home_of_nobody(self, username: str) -> str:
-        names = list(self._routing.shards)
+        names = list(self._routing.shards.configured)
         return names[zlib.crc32(username.encode()) % len(names)]
 
     async def _logout(self, asked: Asked) -> object:
@@ -204,7 +204,7 @@ class AccountRoutes:
         home = await self._homes.locate(username, deadline)
         if home is None:
             UNKNOWN.raise_()
-        shard = self._routing.shards[home]
+        shard = self._routing.shards.home(home)
         args = {"user": username, "by": OPERATOR}
         answer = await shard.call("get_account", args, resend=True, deadline=deadline)
         return shard, _SHOPPER.decode(answer)

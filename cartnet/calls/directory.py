@@ -77,7 +77,11 @@ class DirectoryCalls:
         self._shards = tuple(shards)
         self._random = seams.random
         self._duties = Duties(store, seams, request_timeout, logger, broken)
-        self._internal = {"locate": self._locate, "assign": self._assign}
+        self._internal = {
+            "locate": self._locate,
+            "assign": self._assign,
+            "list_shards": self._list_shards,
+        }
         self._answering = Answering(
             store,
             seams,
@@ -117,6 +121,11 @@ class DirectoryCalls:
             asked, lambda tables: directory.locate(tables, name)
         )
         return {"shard": shard}
+
+    async def _list_shards(self, asked: Asked) -> object:
+        return {
+            "shards": await self._answering.read_now(asked, directory.shards_in_use)
+        }
 
     async def _assign(self, asked: Asked) -> object:
         username, version = asked.args.username, self._answering.store.version

@@ -132,6 +132,7 @@ class OrderFeed:
                     return found
         if shard is not None:
             raise Refused("unavailable", "the events are not there yet: try again")
+        await self._ids.confirm_lost(deadline)
         # All files of that shard are lost, and its orders with them.
         return [msgspec.Raw(b"null")] * (through - after)
 

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
 
     from cartnet.calls.catalogue import Catalogue
     from cartnet.calls.homes import Located
+    from cartnet.calls.missing_shards import ShardCheck
     from cartnet.client.port import Client
     from cartnet.replica.ports import Caller
     from cartnet.seams import Seams
@@ -54,6 +55,7 @@ class Router:
     :param version: that the balancers speak, all of them; a console is alone.
     :param shop: its name and the terms on which it sells.
     :param mail: whether it mails links to new passwords.
+    :param shard_check: knows the shards that the configuration lacks.
     """
 
     def __init__(
@@ -68,6 +70,7 @@ class Router:
         version: Callable[[], int] = lambda: versions.NEWEST,
         shop: Shop | None = None,
         mail: bool = False,
+        shard_check: ShardCheck | None = None,
     ) -> None:
         self._shop = shop or Shop()
         self._mail = mail
@@ -75,9 +78,9 @@ class Router:
         self._version = version
         self._clock = seams.clock
         self._request_timeout = request_timeout
-        self._routing = routing = Routing(topology, groups, seams)
+        self._routing = routing = Routing(topology, groups, seams, shard_check)
         rights = Rights(routing.inventory, routing.shards)
-        ids = ShardIds(routing.shards)
+        ids = ShardIds(routing.shards, shard_check)
         self._feed = OrderFeed(routing.inventory, ids, seams.clock, request_timeout)
         self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock)
         accounts = AccountRoutes(routing, rights, self._shop, seams.clock, located)

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
+from cartnet.calls.missing_shards import Shards
 from cartnet.errors import Refused
 
 if TYPE_CHECKING:
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
     from cartnet.calls.asked import Asked
+    from cartnet.calls.missing_shards import ShardCheck
     from cartnet.client.port import Client
     from cartnet.seams import Seams
     from cartnet.topology.groups import Topology
@@ -32,10 +34,14 @@ class Routing:
     """
 
     def __init__(
-        self, topology: Topology, groups: Mapping[str, Client], seams: Seams
+        self,
+        topology: Topology,
+        groups: Mapping[str, Client],
+        seams: Seams,
+        shard_check: ShardCheck | None = None,
     ) -> None:
         self.inventory = groups[topology.inventory.name]
-        self.shards = {group.name: groups[group.name] for group in topology.shards}
+        self.shards = Shards(topology, groups, shard_check)
         self.balancers = groups[topology.balancers.name]
         self._token_bytes = seams.token_bytes
 

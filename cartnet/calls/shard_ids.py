@@ -9,6 +9,7 @@ from cartnet.errors import Refused
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from cartnet.calls.missing_shards import ShardCheck
     from cartnet.client.port import Client
 
 
@@ -16,9 +17,13 @@ class ShardIds:
     """Asks all shards for a group's id, once.
 
     :param shards: by name.
+    :param check: None if this process does not look for missing shards.
     """
 
-    def __init__(self, shards: Mapping[str, Client]) -> None:
+    def __init__(
+        self, shards: Mapping[str, Client], check: ShardCheck | None = None
+    ) -> None:
+        self._check = check
         self._shards = shards
         self._known: dict[str, Client] = {}
 
@@ -52,6 +57,14 @@ class ShardIds:
         if away is not None:
             raise away
         return None
+
+    async def confirm_lost(self, deadline: float) -> None:
+        """Confirm that an id which no shard has belongs to a shard that lost its data.
+
+        :raises Refused: it may belong to a shard that the configuration lacks.
+        """
+        if self._check is not None:
+            await self._check.require_complete(deadline)
 
     def forget(self, group_id: str) -> None:
         """The shard that had this id has another one by now."""

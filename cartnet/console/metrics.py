@@ -112,6 +112,8 @@ class _Reported:
         yield from self._of_groups()
         yield from self._of_replicas()
         yield from self._of_console()
+        yield from self._of_backups()
+        yield from self._of_certificates()
 
     def _of_groups(self) -> Iterable[Metric]:
         groups = self._report.groups
@@ -199,3 +201,40 @@ class _Reported:
         if self._report.conservation.conserved is not None:
             conserved.add_metric([], self._report.conservation.conserved)
         yield conserved
+
+    def _of_backups(self) -> Iterable[Metric]:
+        backups = self._report.backups
+        if backups is None:
+            return
+        for name, text, value in (
+            (
+                "age_seconds",
+                "The age of the newest good scheduled backup; +Inf if there is none.",
+                float("inf") if backups.age_seconds is None else backups.age_seconds,
+            ),
+            ("overdue", "1: no good backup exists, or one is late.", backups.overdue),
+            ("failing", "1: the last attempt failed.", bool(backups.failures)),
+            (
+                "warnings",
+                "Warnings about damaged, future-dated or other shops' backups.",
+                len(backups.warnings),
+            ),
+        ):
+            yield GaugeMetricFamily(f"cartnet_backup_{name}", text, value=value)
+
+    def _of_certificates(self) -> Iterable[Metric]:
+        expiry = GaugeMetricFamily(
+            "cartnet_certificate_expiry_timestamp_seconds",
+            "When the certificate expires, in Unix seconds.",
+            labels=["kind", "name"],
+        )
+        expiring = GaugeMetricFamily(
+            "cartnet_certificate_expiring",
+            "1: the certificate expires soon, or has expired.",
+            labels=["kind", "name"],
+        )
+        for each in self._report.certificates:
+            expiry.add_metric([each.kind, each.name], each.expires_at)
+            expiring.add_metric([each.kind, each.name], each.expiring)
+        yield expiry
+        yield expiring

@@ -12,6 +12,7 @@ from cartnet.console.groups import Groups, reasons_not_ready, replica_reports
 from cartnet.console.light import ConservationLight
 from cartnet.console.report import ClusterReport, Conservation
 from cartnet.console.timeline import Timeline
+from cartnet.console.upkeep import merge_backups, merge_certificates
 from cartnet.errors import Refused
 from cartnet.limits import (
     OBSERVE_PATIENCE_SECONDS,
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
     from cartnet.replica.ports import Sink
     from cartnet.seams import Seams
     from cartnet.supervisor.cluster import Cluster
+    from cartnet.supervisor.health import ProcessHealth
 
 _encode = msgspec.json.Encoder().encode
 
@@ -50,7 +52,10 @@ class Observer:
         logger: Logger,
         timeline: Timeline | None = None,
         looked: Callable[[ClusterReport], None] = lambda _: None,
+        health: ProcessHealth | None = None,
     ) -> None:
+        """:param health: of this process, which may have no replica to report it."""
+        self._health = health
         self._looked = looked
         self._cluster = cluster
         self._load = load
@@ -221,6 +226,14 @@ class Observer:
             for name in topology.names
         ]
         replicas = replica_reports(statuses, groups, self._cluster.here)
+        not_ready = reasons_not_ready(replicas)
+        backups = [(each.name, each.backups) for each in statuses]
+        certificates = [one for each in statuses for one in each.certificates]
+        if self._health is not None:
+            if (own := self._health.not_ready()) and own not in not_ready:
+                not_ready += (own,)
+            backups.append(("console", self._health.backups()))
+            certificates += self._health.certificates()
         return ClusterReport(
             at=self._wall(),
             chaos=self._cluster.chaos,
@@ -230,7 +243,9 @@ class Observer:
             conservation=Conservation(),
             load=self._load.report(),
             timeline=(),
-            not_ready=reasons_not_ready(replicas),
+            not_ready=not_ready,
+            backups=merge_backups(backups, self._wall()),
+            certificates=merge_certificates(certificates),
         )
 
     def _since(self, position: int) -> ClusterReport:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from cartnet.calls.missing_shards import Shards
 from cartnet.calls.rights import Rights
 from cartnet.calls.tokens import hashed
 from cartnet.errors import Refused
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
+    from cartnet.calls.missing_shards import ShardCheck
     from cartnet.client.port import Client
     from cartnet.topology.groups import Topology
 
@@ -31,10 +33,14 @@ class Operators:
     """
 
     def __init__(
-        self, topology: Topology, clients: Mapping[str, Client], clock: IReactorTime
+        self,
+        topology: Topology,
+        clients: Mapping[str, Client],
+        clock: IReactorTime,
+        shard_check: ShardCheck | None = None,
     ) -> None:
         """:param clients: of every group, by its name."""
-        shards = {group.name: clients[group.name] for group in topology.shards}
+        shards = Shards(topology, clients, shard_check)
         self._rights = Rights(clients[topology.inventory.name], shards)
         self._clock = clock
         # When each session was confirmed last, and whose it is, by the session's hash,

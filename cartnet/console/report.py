@@ -6,7 +6,7 @@ from typing import Literal
 
 import msgspec
 
-from cartnet.replica.status import Status
+from cartnet.replica.status import CertificateStatus, Status
 
 Quorum = Literal["full", "reduced", "lost"]
 Digests = Literal["equal", "unknown", "differ"]
@@ -112,6 +112,26 @@ class LoadReport(msgspec.Struct, frozen=True):
     loop_delay_ms: float = 0.0
 
 
+class BackupReport(msgspec.Struct, frozen=True):
+    """The scheduled backups of all hosts that answer.
+
+    :ivar last_good_at: when the newest good backup was made, in Unix seconds. It and
+        the next three fields are None if there is none.
+    :ivar last_good_by: a replica on the host that has the file, or ``console``.
+    :ivar overdue: there is no good backup, or the next one is late.
+    :ivar failures: why the last attempt failed, for each host where it did.
+    :ivar warnings: about files that are not good backups of this shop.
+    """
+
+    last_good_at: float | None
+    last_good_file: str | None
+    last_good_by: str | None
+    age_seconds: int | None
+    overdue: bool
+    failures: tuple[str, ...]
+    warnings: tuple[str, ...]
+
+
 class Event(msgspec.Struct, frozen=True):
     """Something that has happened to the cluster.
 
@@ -139,6 +159,8 @@ class ClusterReport(msgspec.Struct, frozen=True):
     :ivar timeline: oldest first; in a watcher's later reports only what is new to it,
         where an event that it has had may come again, as more is known of it.
     :ivar not_ready: why this console should get no traffic, apart from silent groups.
+    :ivar backups: None if no process that answers makes scheduled backups.
+    :ivar certificates: of all processes that answer, the first to expire first.
     """
 
     at: float
@@ -150,6 +172,8 @@ class ClusterReport(msgspec.Struct, frozen=True):
     load: LoadReport
     timeline: tuple[Event, ...]
     not_ready: tuple[str, ...] = ()
+    backups: BackupReport | None = None
+    certificates: tuple[CertificateStatus, ...] = ()
 
 
 class Sample(msgspec.Struct, frozen=True):

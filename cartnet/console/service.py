@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from cartnet.client.port import Client
     from cartnet.seams import Seams
     from cartnet.supervisor.cluster import Cluster
+    from cartnet.supervisor.health import ProcessHealth
     from cartnet.topology.configuration import Configuration
 
 
@@ -50,6 +51,7 @@ class Console:
         seams: Seams,
         cluster: Cluster,
         clients: Mapping[str, Client],
+        health: ProcessHealth,
         logger: Logger,
     ) -> None:
         """
@@ -74,6 +76,7 @@ class Console:
             logger,
             shop=configuration.shop,
             mail=configuration.mails_links,
+            shard_check=health.shard_check,
         )
         place = listening(endpoint)
         try:
@@ -86,12 +89,12 @@ class Console:
             ) from None
         timeline = Timeline(seams.wall, history.events(), history.happened)
         self._observer = Observer(
-            cluster, self._load, seams, logger, timeline, history.looked
+            cluster, self._load, seams, logger, timeline, history.looked, health
         )
         self._carts = Carts(self._router, self._catalogue, seams.clock)
         calls = ConsoleCalls(
             self._router,
-            Operators(topology, clients, seams.clock),
+            Operators(topology, clients, seams.clock, health.shard_check),
             cluster,
             self._observer,
             lambda seconds: seams.in_thread(history.read, seams.wall(), seconds),

@@ -27,6 +27,36 @@ class Lag(msgspec.Struct, frozen=True):
     lag: int
 
 
+class BackupStatus(msgspec.Struct, frozen=True):
+    """The scheduled backups of one process.
+
+    :ivar last_good_at: when the newest good backup in its folder was made, in Unix
+        seconds; None if there is none.
+    :ivar failure: why the last attempt failed; None if it did not.
+    :ivar warnings: about files in the folder that are not good backups of this shop.
+    """
+
+    interval_seconds: int
+    last_good_at: float | None = None
+    last_good_file: str | None = None
+    failure: str | None = None
+    warnings: tuple[str, ...] = ()
+
+
+class CertificateStatus(msgspec.Struct, frozen=True):
+    """The expiry of one certificate.
+
+    :ivar kind: ``replica``, ``authority``, or the port ``console`` or ``admin``.
+    :ivar expires_at: in Unix seconds.
+    :ivar expiring: it expires soon enough for a warning, or has expired.
+    """
+
+    kind: str
+    name: str
+    expires_at: int
+    expiring: bool
+
+
 class Status(msgspec.Struct, frozen=True):
     """One replica; where ``state`` is not ``alive``, all after it is unknown, but for
     ``waits``.
@@ -54,6 +84,8 @@ class Status(msgspec.Struct, frozen=True):
     :ivar removed: it is a member no more, and may be stopped.
     :ivar not_ready: why it cannot serve every request although it runs, such as "the
         database is read-only"; None if it can.
+    :ivar backups: those of its process. Like ``certificates`` they are reported only to
+        the cluster's own processes.
     """
 
     name: str
@@ -85,6 +117,8 @@ class Status(msgspec.Struct, frozen=True):
     ahead_seconds: int = 0
     removed: bool = False
     not_ready: str | None = None
+    backups: BackupStatus | None = None
+    certificates: tuple[CertificateStatus, ...] = ()
 
 
 class Heartbeat(msgspec.Struct, frozen=True):

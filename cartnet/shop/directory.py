@@ -33,6 +33,14 @@ def locate(tables: Tables, username: str) -> str | None:
     return None if home is None else home.shard
 
 
+def shards_in_use(tables: Tables) -> list[str]:
+    """Return the names of the shards that at least one username is assigned to."""
+    homes = tables.select(
+        Home, "username IN (SELECT MIN(username) FROM homes GROUP BY shard)"
+    )
+    return sorted(home.shard for home in homes)
+
+
 class Directory:
     """The machine of the balancers' group."""
 

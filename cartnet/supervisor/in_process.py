@@ -85,12 +85,14 @@ class InProcess:
         emptied: Callable[[str | None], None] | None = None,
         *,
         chaos: bool = False,
+        complete: Callable[[Status], Status] = lambda status: status,
     ) -> None:
         """Host ``names``, all of them dead at first.
 
         :param emptied: called each time the last living replica has been killed, or has
             failed: then with the reason. A process that nobody could reach any more
             ends then.
+        :param complete: adds facts about the whole process to a replica's status.
         """
         self.names = tuple(names)
         self._clock = clock
@@ -99,6 +101,7 @@ class InProcess:
         self._read_log = read_log
         self._logger = logger
         self._emptied = emptied
+        self._complete = complete
         self.chaos = chaos
         self._stopping = False
         self._places = {name: _Place(None, succeed(None)) for name in names}
@@ -187,7 +190,7 @@ class InProcess:
         replica = self._places[name].replica
         if replica is None:
             return not_alive(self._topology, name, "dead")
-        return replica.status()
+        return self._complete(replica.status())
 
     def kill(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._kill(name))

@@ -22,6 +22,8 @@ Read in this order::
     backing_up.py     a running shop into one file
     restoring.py      and back
     backup_file.py    that file
+    backup_coverage.py      whether a backup has every shard that it refers to
+    backup_verification.py  backup --verify: a trial restore
     recover.py    a group without a majority goes on from one file
     recover_files.py  what each of its files knows
     losses.py     what a restore or a recovery has lost, and others remember

@@ -17,6 +17,8 @@ from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import deferLater
 
 from cartnet import versions
+from cartnet.backups.format import Rows
+from cartnet.calls.missing_shards import describe_missing, shards_with_files
 from cartnet.client.finding import Finding
 from cartnet.console.pictures import NAME
 from cartnet.errors import Refused
@@ -26,7 +28,7 @@ from cartnet.shop.layout import LAYOUTS
 from cartnet.shop.machine import machine_for
 from cartnet.storage import owner
 from cartnet.tools import copy_reading, reacting
-from cartnet.tools.backup_file import Rows, Writer, written
+from cartnet.tools.backup_file import Writer, written
 from cartnet.tools.check_report import count
 from cartnet.tools.failure import ToolError
 from cartnet.tools.files import present
@@ -72,12 +74,15 @@ def run(
 ) -> str:
     """Write a backup of a shop; say how much it has.
 
-    :param warn: is told of a group that has to be waited for.
+    :param warn: is told of a group that has to be waited for, and of orders that
+        belong to no shard.
     :param files: read the data folder, and ask no replica.
     :param credentials: keep passwords' hashes and programs' tokens.
     :raises ToolError: there is none.
     """
     topology = configuration.topology
+    if configuration.engine is None:
+        _require_configured(shards_with_files(configuration.data), configuration)
     with written(path) as archive:
         writer = Writer(archive, credentials=credentials)
         if files:
@@ -90,6 +95,9 @@ def run(
                     reactor, configuration, writer, progress, warn
                 )
             )
+        _require_configured(writer.coverage.home_shards, configuration)
+        for warning in writer.coverage.check():
+            warn(warning)
         for picture in _pictures(configuration.picture_folder):
             writer.write_picture(picture)
         contents = writer.finish(topology.cluster, made_at)
@@ -98,6 +106,16 @@ def run(
         f"{count(len(contents.groups), 'group')}, {count(rows, 'row')},"
         f" {count(len(contents.pictures), 'uploaded picture')}"
     )
+
+
+def _require_configured(shards: set[str], configuration: Configuration) -> None:
+    """:raises ToolError: the configuration lacks one of these shards."""
+    missing = shards - {shard.name for shard in configuration.topology.shards}
+    if missing:
+        raise ToolError(
+            f"{describe_missing(missing, configuration.source)}, so a backup would be"
+            " incomplete"
+        )
 
 
 def _pictures(folder: Path) -> list[Path]:

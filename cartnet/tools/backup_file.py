@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import zipfile
-import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final
@@ -16,80 +15,40 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet import __version__, versions
+from cartnet.backups.format import (
+    CONTENTS,
+    FORMAT,
+    PICTURES,
+    UNREADABLE,
+    Contents,
+    GroupPart,
+    Rows,
+)
 from cartnet.console.pictures import NAME, stem_of
 from cartnet.shop.state import TABLES
 from cartnet.storage import digest
 from cartnet.storage.folders import sync_folder
+from cartnet.tools.backup_coverage import Coverage
 from cartnet.tools.failure import ToolError
-from cartnet.topology.groups import Kind
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from cartnet.topology.groups import Group
-
-FORMAT: Final = 1
-CONTENTS: Final = "contents.json"
-PICTURES: Final = "pictures"
+    from cartnet.topology.groups import Group, Kind
 
 NEVER_KEPT: Final = frozenset({"sessions", "resets"})
 """Tables whose rows open an account to whoever reads them, and that nobody misses."""
 
-UNREADABLE: Final = (
-    KeyError,
-    EOFError,
-    RuntimeError,
-    msgspec.MsgspecError,
-    zipfile.BadZipFile,
-    zlib.error,
-)
-"""What an archive raises that is none of ours, or damaged."""
-
-Rows = list[tuple[str, list[list[Any]]]]
-"""Rows of some tables, each table's under its name."""
-
-
-class GroupPart(msgspec.Struct, frozen=True):
-    """What a backup has of a group.
-
-    :ivar index: above it nothing was numbered yet.
-    :ivar version: of its tables.
-    :ivar digest: of all rows that are kept.
-    """
-
-    name: str
-    kind: Kind
-    index: int
-    version: int
-    digest: str
-    rows: int
-    files: tuple[str, ...]
-
-
-class Contents(msgspec.Struct, frozen=True):
-    """What a backup has.
-
-    :ivar made_at: when that was, in Unix seconds.
-    :ivar pictures: the names of those that were uploaded.
-    :ivar credentials: whether passwords' hashes and programs' tokens are there.
-    :ivar epoch: the greatest epoch of any group (see ``cartnet recover``), or 0.
-    """
-
-    format: int
-    release: str
-    cluster: str
-    made_at: int
-    credentials: bool
-    groups: tuple[GroupPart, ...]
-    pictures: tuple[str, ...] = ()
-    epoch: int = 0
-
 
 class Writer:
-    """Writes the groups one after the other."""
+    """Writes the groups one after the other.
+
+    :ivar coverage: the groups that were written, and the shards that they refer to.
+    """
 
     def __init__(self, archive: zipfile.ZipFile, *, credentials: bool) -> None:
         self.epoch = 0
+        self.coverage = Coverage()
         self._archive = archive
         self._credentials = credentials
         self._groups: list[GroupPart] = []
@@ -106,6 +65,7 @@ class Writer:
         """Write rows of a group."""
         kept: Rows = []
         for table, rows in part:
+            self.coverage.add_rows(table, rows)
             row_hash = digest.hasher(table)
             some = []
             for row in rows:
@@ -131,6 +91,7 @@ class Writer:
         """
         if expected is not None and digest.in_hex(self._sent) != expected:
             raise ToolError(f"{group.name} has not arrived as it was sent: try again")
+        self.coverage.end_group(group.name)
         kept = digest.in_hex(self._kept)
         files = tuple(self._files)
         self._groups.append(

@@ -47,6 +47,9 @@ Write users, carts, orders, items and what else the shop has into one file, whil
 goes on. Nobody's session is kept, and without --with-credentials no password either:
 after a restore everybody needs a new one then. With --data it reads the files of a
 stopped shop instead: a majority of each group's have to be in that folder.
+
+With --verify it writes no backup. It tests the existing FILE by restoring it into a
+temporary folder (TMPDIR), which needs room for twice the shop's data.
 """
 
 RESTORE_DESCRIPTION = """\
@@ -169,6 +172,16 @@ def _parser() -> argparse.ArgumentParser:
         "--with-credentials",
         action="store_true",
         help="keep passwords (as hashes) and programs' tokens: guard the file then",
+    )
+    tool.add_argument(
+        "--running",
+        action="store_true",
+        help="the shop is running in the --data folder: copy it from its replicas",
+    )
+    tool.add_argument(
+        "--verify",
+        action="store_true",
+        help="test whether FILE can be restored, instead of writing it",
     )
     tool.set_defaults(run=_backup)
 
@@ -410,7 +423,26 @@ def _check_live(
     )
 
 
+def _verify_backup(path: Path) -> int:
+    from cartnet.tools.backup_verification import verify
+
+    try:
+        lines = verify(
+            path,
+            _progress,
+            _warn,
+            os.urandom,  # noqa: TID251 (a command-line tool uses the real system)
+            int(time.time()),
+        )
+    finally:
+        _progress("")
+    sys.stdout.write("".join(f"{line}\n" for line in lines))
+    return 0
+
+
 def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    if parsed.verify:
+        return _verify_backup(parsed.file)
     from cartnet.tools import backing_up
     from cartnet.tools.auditing import audited
 
@@ -426,7 +458,7 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 _progress,
                 _warn,
                 credentials=credentials,
-                files=parsed.data is not None,
+                files=parsed.data is not None and not parsed.running,
             )
     finally:
         _progress("")

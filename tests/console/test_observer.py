@@ -150,6 +150,8 @@ class ObserverTests(SynchronousTestCase):
                 "load",
                 "timeline",
                 "not_ready",
+                "backups",
+                "certificates",
             ],
         )
         replica = event["replicas"][2]

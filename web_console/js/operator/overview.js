@@ -14,6 +14,7 @@ import { greatest, linePath } from "./scale.js";
 import { Entry, entryKey } from "./timeline.js";
 import { Topology } from "./topology.js";
 import { UpgradeNotice } from "./upgrade.js";
+import { Upkeep } from "./upkeep.js";
 
 const ENTRIES_SHOWN = 9;
 const SPARK_SECONDS = 120;
@@ -27,6 +28,7 @@ export class Overview {
     this.health = h("div", { class: "health" });
     this.upgrade = new UpgradeNotice();
     this.clocks = new ClockNotice();
+    this.upkeep = new Upkeep();
     this.tiles = [
       new Tile("Requests", "a second", "requests", (r) => rate(r.load.requests_per_second)),
       new Tile("Latency p99", "of a request", "p99", (r) => milliseconds(r.load.p99_ms)),
@@ -46,12 +48,12 @@ export class Overview {
     this.cards = h("div", { class: "group-cards" });
     this.cardList = new KeyedList(this.cards, (g) => g.name, (g) => new GroupCard(g));
     this.element = h("div", { class: "stack-l" },
-      this.health, this.upgrade.element, this.clocks.element,
+      this.health, this.upkeep.notice, this.upgrade.element, this.clocks.element,
       h("div", { class: "tiles" }, this.tiles.map((tile) => tile.element)),
       h("div", { class: "overview-main" },
         this.topology.element,
         h("div", { class: "overview-side" },
-          this.lights,
+          this.lights, this.upkeep.element,
           h("section", { class: "card latest", "aria-labelledby": "latest-title" },
             h("header", { class: "card-head" },
               h("h2", { id: "latest-title", class: "card-title" }, "Latest"),
@@ -66,6 +68,7 @@ export class Overview {
     this.#drawHealth(report);
     this.upgrade.show(report.groups);
     this.clocks.show(report.groups);
+    this.upkeep.show(report);
     for (const tile of this.tiles) tile.show(this.model);
     this.stock.show(...stockLight(report));
     this.digests.show(...digestLight(report));

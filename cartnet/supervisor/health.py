@@ -1,0 +1,78 @@
+"""Facts about a whole process that its replicas and its console report to operators."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.replica.status import CertificateStatus
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from cartnet.backups.schedule import Schedule
+    from cartnet.calls.missing_shards import ShardCheck
+    from cartnet.replica.status import BackupStatus, Status
+    from cartnet.seams import Seams
+    from cartnet.transport.expiry import Expiry
+
+CERTIFICATES_CACHED_SECONDS: Final = 10.0
+"""How long expiry dates are reused: statuses are requested four times a second."""
+
+
+@dataclass
+class ProcessHealth:
+    """Missing shards, scheduled backups and certificates, as this process sees them.
+
+    :ivar shard_check: None where a database holds the shop, which checks its shards.
+    :ivar schedule: None if this process never makes backups.
+    :ivar read_expiries: reads the certificate files of this process.
+    """
+
+    seams: Seams
+    shard_check: ShardCheck | None
+    schedule: Schedule | None
+    read_expiries: Callable[[], Sequence[Expiry]]
+    _certificates: tuple[CertificateStatus, ...] = ()
+    _read_at: float = float("-inf")
+
+    def not_ready(self) -> str | None:
+        """Return why this process should get no traffic, or None."""
+        return None if self.shard_check is None else self.shard_check.reason()
+
+    def backups(self) -> BackupStatus | None:
+        """Return the state of this process's scheduled backups, if it has any."""
+        return None if self.schedule is None else self.schedule.status()
+
+    def certificates(self) -> tuple[CertificateStatus, ...]:
+        """Return the expiry of each certificate that this process uses."""
+        now = self.seams.clock.seconds()
+        if now - self._read_at >= CERTIFICATES_CACHED_SECONDS:
+            self._read_at = now
+            self._certificates = tuple(
+                CertificateStatus(
+                    each.kind,
+                    each.name,
+                    int(each.expires_at.timestamp()),
+                    each.is_near(self.seams.wall()),
+                )
+                for each in self.read_expiries()
+            )
+        return self._certificates
+
+    def added_to(self, status: Status) -> Status:
+        """Return a replica's status with these facts, but no other replica's."""
+        if status.state != "alive":
+            return status
+        return replace(
+            status,
+            not_ready=status.not_ready or self.not_ready(),
+            backups=self.backups(),
+            certificates=tuple(
+                each
+                for each in self.certificates()
+                if each.kind != "replica" or each.name in (status.name, "console")
+            ),
+        )

@@ -1,0 +1,88 @@
+"""Backups and certificates on the operator's page and in ``/metrics``."""
+
+from __future__ import annotations
+
+import shutil
+import time
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+from cartnet.tools.certificates import make
+from tests.browser.operating import open_page
+from tests.browser.visits import Shop, violations, visiting
+from tests.system.clusters import Cluster, running
+from tests.system.monitoring import metrics
+from tests.system.test_tls import REQUIRED
+from tests.system.waiting import eventually
+
+DAY = 86_400
+AGE = ("cartnet_backup_age_seconds",)
+EXPIRY = "cartnet_certificate_expiry_timestamp_seconds"
+
+
+def start_replicas(cluster: Cluster) -> None:
+    cluster.start("all", "--console", "none")
+    cluster.wait_until_serving()
+
+
+@pytest.mark.standard
+def test_console_in_another_process(chromium: Browser, tmp_path: Path) -> None:
+    """A console without replicas shows a failing backup, then a good one, and then
+    that the data folder was lost, which costs no backup."""
+    groups, extra = {"lb": 1, "s1": 1, "it": 1}, "[backup]\nfolder = daily\nkeep = 1\n"
+    with running(tmp_path / "shop", groups, extra=extra) as cluster:
+        cluster.tls = REQUIRED
+        cluster.configure(extra=extra)
+        make(cluster.folder / "certs", "test", ["s1r0"], 10)
+        make(cluster.folder / "certs", "test", [*cluster.addresses, "console"], 700)
+        daily = cluster.folder / "daily"
+        daily.write_text("a file is in the folder's place")
+        start_replicas(cluster)
+        listen = f"tcp:{cluster.console_port}:interface=127.0.0.1"
+        cluster.start("console", "--role", "console", "--console", listen)
+        eventually(lambda: metrics(cluster).get(("cartnet_backup_failing",)), "failure")
+
+        found = metrics(cluster)
+        assert found[AGE] == float("inf")
+        assert 9 * DAY < found[EXPIRY, "replica", "s1r0"] - time.time() <= 10 * DAY
+        expiring = {
+            key[1:]: value
+            for key, value in found.items()
+            if key[0] == "cartnet_certificate_expiring"
+        }
+        assert [key for key in expiring if expiring[key]] == [("replica", "s1r0")]
+        assert sorted(kind for kind, _ in expiring) == ["authority", *["replica"] * 4]
+
+        with cluster.operator() as operator, visiting(chromium, cluster) as visits:
+            page = open_page(visits, Shop(cluster, operator))
+            notice = page.get_by_role("region", name="Needs attention")
+            light = page.locator('[data-light="backups"]')
+            expect(notice).to_contain_text("daily: Not a directory (host of lb0)")
+            expect(notice).to_contain_text("Certificate of s1r0 expires in 9 days")
+            expect(light).to_have_attribute("data-tone", "bad")
+            page.get_by_text("All certificates").click()
+            expect(page.get_by_text("Authority CN=cartnet test")).to_be_visible()
+            assert violations(page) == []
+
+            cluster.stop("all")
+            daily.unlink()
+            start_replicas(cluster)
+            expect(light).to_have_attribute("data-tone", "ok")
+            expect(light).to_contain_text("Last good backup")
+            expect(notice).not_to_contain_text("fail")
+
+        [good] = daily.iterdir()
+        cluster.stop("all")
+        shutil.rmtree(cluster.folder / "db")
+        start_replicas(cluster)
+
+        def warned_and_backed_up() -> bool:
+            now = metrics(cluster)
+            return now.get(("cartnet_backup_warnings",)) == 1 and now[AGE] < DAY
+
+        eventually(warned_and_backed_up, "the empty shop is backed up")
+        cluster.stop()
+        assert good.exists()
+        assert len([*daily.iterdir()]) == 2

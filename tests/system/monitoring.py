@@ -1,0 +1,46 @@
+"""A console's ``/readyz`` and ``/metrics``, as a monitoring system reads them."""
+
+from __future__ import annotations
+
+import http.client
+import json
+from typing import TYPE_CHECKING, Any
+
+from prometheus_client.parser import text_string_to_metric_families
+
+from tests.system.waiting import CONDITION_SECONDS_MAX
+
+if TYPE_CHECKING:
+    from tests.system.clusters import Cluster
+
+
+def request(
+    cluster: Cluster, path: str, body: Any = None, session: str = ""
+) -> tuple[int, str]:
+    """Return the status and text of a GET, or a POST of ``body``; 0 if none listens."""
+    connection = http.client.HTTPConnection(
+        "127.0.0.1", cluster.console_port, timeout=CONDITION_SECONDS_MAX
+    )
+    headers = {"Content-Type": "application/json"}
+    if session:
+        headers["Authorization"] = f"Bearer {session}"
+    try:
+        if body is None:
+            connection.request("GET", path, None, headers)
+        else:
+            connection.request("POST", path, json.dumps(body), headers)
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+    except ConnectionRefusedError:
+        return 0, ""
+    finally:
+        connection.close()
+
+
+def metrics(cluster: Cluster) -> dict[tuple[str, ...], float]:
+    """Return every sample, by its name followed by its label values."""
+    return {
+        (sample.name, *sample.labels.values()): sample.value
+        for family in text_string_to_metric_families(request(cluster, "/metrics")[1])
+        for sample in family.samples
+    }

@@ -1,0 +1,110 @@
+"""A shop that is restarted with a ``[shard:s2]`` section missing."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from tests.system.clusters import Cluster, free_ports, running
+from tests.system.customers import PASSWORD, Customer
+from tests.system.monitoring import metrics, request
+from tests.system.test_examples import events
+from tests.system.test_receivers import SECRET, Receiver
+from tests.system.waiting import eventually
+
+GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
+
+
+def order_on_s2(cluster: Cluster, *, guest: bool) -> Customer:
+    """Return a customer of s2 whose order is in the feed."""
+    for number in itertools.count():
+        with Customer(f"user{number}", cluster.balancers) as customer:
+            if guest:
+                customer.session = customer.call("create_guest")["session"]
+            else:
+                customer.enter()
+            if customer.session.startswith("s2."):
+                customer.call("add_to_cart", {"item": "A", "quantity": 1})
+                customer.call("checkout", {"contact": {"email": "ann@example.com"}})
+                break
+    with cluster.operator() as operator:
+        eventually(lambda: events(operator), "the feed has the order")
+    return customer
+
+
+@contextmanager
+def without_s2(cluster: Cluster, *, files: bool) -> Iterator[None]:
+    """Restart without the section, and at the end with it again.
+
+    :param files: whether the shard's files are on this host.
+    """
+    cluster.stop()
+    path = cluster.folder / "cartnet.ini"
+    whole = path.read_text()
+    section = f"[shard:s2]\nreplicas = {cluster.addresses['s2r0']}\n"
+    path.write_text(whole.replace(section, ""))
+    moved = [] if files else [*cluster.folder.glob("db/s2r0.*")]
+    for file in moved:
+        file.rename(cluster.folder / file.name)
+    cluster.start("all", "--role", "all")
+    yield
+    cluster.stop()
+    for file in moved:
+        (cluster.folder / file.name).rename(file)
+    path.write_text(whole)
+    cluster.start_all()
+
+
+@pytest.mark.parametrize(
+    "guest", [pytest.param(False, marks=pytest.mark.standard), True]
+)
+def test_missing_shard(tmp_path: Path, guest: bool) -> None:
+    """Nothing is lost or misreported meanwhile. The directory reveals a shard with
+    accounts on any host, and its files reveal a shard that has only guests."""
+    [port] = free_ports(1)
+    extra = (
+        f"[webhook:books]\nurl = http://127.0.0.1:{port}/\nsecret = {SECRET}\n"
+        "[shop]\nguests = yes\n"
+    )
+    with running(tmp_path / "shop", GROUPS, console=True, extra=extra) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            eventually(lambda: operator.call("list_receivers")["receivers"], "a hook")
+        customer = order_on_s2(cluster, guest=guest)
+        receiver = None
+        try:
+            with without_s2(cluster, files=guest):
+                receiver = Receiver(port)
+                check_refusals(cluster, customer, guest=guest)
+                assert receiver.taken == []
+            [event] = eventually(lambda: receiver.taken, "the webhook gets the order")
+        finally:
+            if receiver is not None:
+                receiver.end()
+        assert event["order"]["user"] is not None
+        assert request(cluster, "/api/v1/cart", session=customer.session)[0] == 200
+        eventually(lambda: request(cluster, "/readyz")[0] == 200, "it is ready")
+        cluster.stop()
+
+
+def check_refusals(cluster: Cluster, customer: Customer, *, guest: bool) -> None:
+    eventually(lambda: "[shard:s2]" in request(cluster, "/readyz")[1], "s2 is named")
+    assert request(cluster, "/readyz")[0] == 503
+    with cluster.operator() as operator:
+        staff = operator.session
+    login = {"username": customer.user, "password": PASSWORD}
+    for status, text in (
+        request(cluster, "/api/v1/cart", session=customer.session),
+        request(cluster, "/api/v1/orders/events", session=staff),
+        *([] if guest else [request(cluster, "/api/v1/session", login)]),
+    ):
+        assert (status, "shard s2 is missing" in text) == (503, True), text
+    assert request(cluster, "/api/v1/cart", session="s3.made-up")[0] == 401
+    assert metrics(cluster)["cartnet_replica_ready", "lb", "lb0"] == 0
+    backup = cluster.tool("backup", "shop.backup")
+    assert (backup.returncode, "lacks [shard:s2]" in backup.stderr) == (1, True)
+    assert not [*cluster.folder.glob("*shop.backup*")]
