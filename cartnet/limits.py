@@ -187,7 +187,7 @@ RESET_MAILS_PER_HOUR_MAX: Final = 5
 RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
 """More from one address are ``rate_limited``; loopback is spared."""
 
-RESET_MAIL_SECONDS_MAX: Final = 600.0
+RESET_MAIL_SECONDS_MAX: Final = 1800.0
 """For so long it is tried to hand such a mail to the server."""
 
 RESET_MAILS_WAITING_MAX: Final = 1_000
@@ -771,10 +771,6 @@ DELIVERY_RETRY_SECONDS_MAX: Final = 300.0
 
 DELIVERY_GIVEN_UP_SECONDS: Final = 3 * 24 * 3600
 """A receiver that has taken nothing for so long is sent no more until it is resumed."""
-
-MAIL_PUT_OFF_SECONDS_MAX: Final = 900.0
-"""An address that a mail server puts off for longer is left out: all others' mail waits
-behind it."""
 
 WEBHOOK_SECRET_BYTES_MIN: Final = 24
 

@@ -26,7 +26,7 @@ from cartnet.shop.commands import (
 )
 from cartnet.shop.group import time_at
 from cartnet.shop.leaving import GUEST, is_guest
-from cartnet.wire.forms import Email, has_form
+from cartnet.wire.mail_addresses import is_address
 from cartnet.wire.usernames import is_plain, skeleton
 
 if TYPE_CHECKING:
@@ -183,7 +183,7 @@ class AccountCalls(OwnAccount):
         """
         username, email = asked.args.username, asked.args.email
         if self.answering.store.version >= versions.DESCRIBED:
-            return email or (username if has_form(username, Email) else None)
+            return email or (username if is_address(username) else None)
         if email is None and is_plain(username):
             return None
         raise Refused(

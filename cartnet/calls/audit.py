@@ -44,7 +44,9 @@ _OF_CUSTOMERS: Final = _BY_NAME | {
 """What anybody may do to an account of their own; staff names a ``user``."""
 
 AUDITED: Final = (
-    STAFF_WRITES | _OF_CUSTOMERS | {"cancel_order", "create_reset", "resume_receiver"}
+    STAFF_WRITES
+    | _OF_CUSTOMERS
+    | {"cancel_order", "create_reset", "resume_receiver", "retry_mail"}
 )
 
 _SHOWN: Final = frozenset(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet import versions
 from cartnet.calls.account_calls import OwnAccount
@@ -17,15 +17,22 @@ from cartnet.calls.staff_calls import StaffCalls
 from cartnet.errors import Refused
 from cartnet.limits import BOOKS_SECONDS_MAX, ENTRIES_LOST_MAX
 from cartnet.replica.ports import Watching
-from cartnet.shop import books, feed
+from cartnet.shop import books, feed, undelivered
 from cartnet.shop.answers import Parts
 from cartnet.shop.group import FORMING, group_id
 from cartnet.shop.inventory_commands import (
     KeepReceivers,
     NoteReceiver,
     PlaceEvents,
+    RetryMail,
     Take,
     TakeBack,
+)
+from cartnet.wire.answers import (
+    Receivers,
+    ReceiverState,
+    UndeliveredMail,
+    UndeliveredMails,
 )
 
 if TYPE_CHECKING:
@@ -40,11 +47,14 @@ if TYPE_CHECKING:
     from cartnet.calls.passwords import Passwords
     from cartnet.replica.ports import Caller
     from cartnet.seams import Seams
+    from cartnet.shop.state import Receiver
     from cartnet.shop.store import Store
     from cartnet.shop.tables import Tables
     from cartnet.wire.requests import Request
 
 T = TypeVar("T")
+
+MAILS_LISTED_MAX: Final = 100
 
 
 class InventoryCalls:
@@ -74,6 +84,7 @@ class InventoryCalls:
         idle_minutes: int | None = None,
     ) -> None:
         self._receivers = receivers
+        self._receivers_registered = False
         self._beside = beside
         self._operator = OperatorAccount(
             store,
@@ -122,6 +133,8 @@ class InventoryCalls:
                 "watch_places": self._watch_places,
                 "list_receivers": self._list_receivers,
                 "resume_receiver": self._resume_receiver,
+                "list_undelivered_mail": self._list_undelivered_mail,
+                "retry_mail": self._retry_mail,
                 "conservation": self._conservation,
                 "reset_operator_password": self._reset_operator_password,
             },
@@ -140,6 +153,7 @@ class InventoryCalls:
 
     def led(self) -> None:
         """See that the group has an id and the operator an account."""
+        self._receivers_registered = False
         self._duties.led()
         if self._beside is not None:
             self._beside.led()
@@ -214,6 +228,7 @@ class InventoryCalls:
     # --- The feed of orders ----------------------------------------------------------
 
     async def _place_events(self, asked: Asked) -> object:
+        await self._register_receivers(asked.deadline)
         command = PlaceEvents(asked.args.group_id, asked.args.events)
         return await self._answering.propose(command, asked.deadline)
 
@@ -233,21 +248,9 @@ class InventoryCalls:
         return await self._answering.read_now(asked, query)
 
     async def _list_receivers(self, asked: Asked) -> object:
-        def query(tables: Tables) -> dict[str, object]:
-            last = feed.last_place(tables)
-            return {
-                "receivers": [
-                    {
-                        "name": each.name,
-                        # A recovery leaves a gap of so many places.
-                        "waiting": (last - each.place) % ENTRIES_LOST_MAX,
-                        "failing_since": each.failing_since,
-                        "why": each.why,
-                        "stopped": bool(each.stopped),
-                    }
-                    for each in feed.receivers(tables)
-                ]
-            }
+        def query(tables: Tables) -> Receivers:
+            known = feed.receivers(tables)
+            return Receivers(tuple(_receiver_state(tables, each) for each in known))
 
         return await self._answering.read_now(asked, query)
 
@@ -259,6 +262,23 @@ class InventoryCalls:
         known = await self._answering.until(deadline, reading, FORMING.refused)
         if any(each.name not in self._receivers for each in known):
             await self._answering.propose(KeepReceivers(self._receivers), deadline)
+        if store.version >= versions.V7:
+            await self._register_receivers(deadline)
+
+    async def _register_receivers(self, deadline: float) -> None:
+        """Give each new receiver its starting place, before any event gets one.
+
+        On replicas, events get their places from :meth:`_place_events`, which waits for
+        this. A database places them with the order, so a new shop registers its
+        receivers before it opens.
+        """
+        if self._receivers_registered or not self._receivers:
+            return
+        reading = self._answering.store.read(feed.receivers)
+        known = await self._answering.until(deadline, reading, FORMING.refused)
+        for name in sorted(set(self._receivers) - {each.name for each in known}):
+            await self._answering.propose(NoteReceiver(name), deadline)
+        self._receivers_registered = True
 
     async def _resume_receiver(self, asked: Asked) -> object:
         name = asked.args.name
@@ -272,13 +292,56 @@ class InventoryCalls:
                 return await self._list_receivers(asked)
         raise Refused("not_found", "Nothing of this name gets the feed.")
 
+    async def _list_undelivered_mail(self, asked: Asked) -> object:
+        order, now = asked.args.order, self._answering.store.now()
+        mails = await self._answering.read_now(
+            asked, lambda tables: undelivered.of_order(tables, order)
+        )
+        return UndeliveredMails(
+            tuple(
+                UndeliveredMail(
+                    mail.name,
+                    mail.order_id,
+                    mail.number,
+                    mail.event,
+                    mail.first_tried_at,
+                    mail.why,
+                    retry_at=None if mail.failed else max(mail.due_at, now),
+                )
+                for mail in reversed(mails[-MAILS_LISTED_MAX:])
+            )
+        )
+
+    async def _retry_mail(self, asked: Asked) -> object:
+        await self._answering.propose(RetryMail(asked.args.order), asked.deadline)
+        return await self._list_undelivered_mail(asked)
+
+
+def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
+    """Describe a receiver. One that has deferred mails counts as failing."""
+    mails = undelivered.of_receiver(tables, receiver.name)
+    deferred = [mail for mail in mails if not mail.failed]
+    since, why = receiver.failing_since, receiver.why
+    if since is None and deferred:
+        since, why = deferred[0].first_tried_at, deferred[0].why
+    return ReceiverState(
+        receiver.name,
+        # A recovery leaves a gap of so many places.
+        (feed.last_place(tables) - receiver.place) % ENTRIES_LOST_MAX,
+        since,
+        why,
+        bool(receiver.stopped),
+        len(deferred),
+        len(mails) - len(deferred),
+    )
+
 
 def _place_in(cursor: str, feed_id: str) -> int:
     """Return the place that a cursor of this feed means."""
     own, _, digits = cursor.rpartition("-")
     if own != feed_id or not (digits.isascii() and digits.isdecimal()):
         raise _no_place()
-    return int(digits[:18])
+    return int(digits[:19])
 
 
 def _no_place() -> Refused:

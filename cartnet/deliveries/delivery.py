@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
 from msgspec.structs import astuple
 from twisted.internet.defer import CancelledError, Deferred
@@ -10,6 +10,9 @@ from twisted.internet.defer import TimeoutError as NoAnswer
 
 from cartnet import versions
 from cartnet.checkout.waiting import Backoff, pause, within
+from cartnet.deliveries.errors import ReceiverGone, Undelivered, described
+from cartnet.deliveries.mail import MailReceiver
+from cartnet.deliveries.mail_queue import MailQueue
 from cartnet.errors import Refused
 from cartnet.limits import (
     DELIVERY_GIVEN_UP_SECONDS,
@@ -21,7 +24,6 @@ from cartnet.limits import (
 from cartnet.shop import state
 from cartnet.shop.group import group_id
 from cartnet.shop.inventory_commands import NoteReceiver
-from cartnet.wire.shown import one_line
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
@@ -37,14 +39,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-
-class Undelivered(Exception):
-    """The receiver has not taken an event; the message says why, in one line."""
-
-
-def described(error: Exception) -> str:
-    """Return the first line of what an error says, or its name."""
-    return one_line(str(error).partition("\n")[0] or type(error).__name__, 200)
+RETRY_AFTER_SECONDS_MAX: Final = 24 * 3600
+"""A receiver that asks for a longer pause is tried again after this one."""
 
 
 class Receiver(Protocol):
@@ -78,7 +74,7 @@ class Delivery:
 
     def __init__(
         self,
-        receiver: Receiver,
+        receiver: Receiver | MailReceiver,
         store: Store,
         orders: OrderFeed,
         seams: Seams,
@@ -97,6 +93,17 @@ class Delivery:
         self._broken = broken
         self._given_up = given_up
         self._stopped = False
+        self._mails: MailQueue | None = None
+        if isinstance(receiver, MailReceiver):
+            self._mails = MailQueue(
+                receiver,
+                store,
+                orders,
+                seams.clock,
+                request_timeout,
+                logger,
+                self._failed,
+            )
         self._work = Deferred.fromCoroutine(self._run())
         self._work.addErrback(self._failed)
 
@@ -104,6 +111,8 @@ class Delivery:
         """Leave the rest to the next leader, who may send the last event once more."""
         self._stopped = True
         self._work.cancel()
+        if self._mails is not None:
+            self._mails.stop()
 
     async def _run(self) -> None:
         while True:
@@ -145,18 +154,23 @@ class Delivery:
             try:
                 await self._send(event)
             except Undelivered as undelivered:
-                found = await self._fail(found, str(undelivered))
+                found = await self._fail(found, undelivered)
                 if found.stopped:
                     return found
-                await pause(self._clock, backoff.next())
+                asked = min(undelivered.retry_after, RETRY_AFTER_SECONDS_MAX)
+                await pause(self._clock, max(asked, backoff.next()))
             else:
                 place = int(event.cursor.rpartition("-")[2])
                 return await self._note(state.Receiver(found.name, place))
 
     async def _send(self, event: Event) -> None:
-        sending = Deferred.fromCoroutine(self._receiver.send(event))
         try:
-            await sending.addTimeout(DELIVERY_SECONDS_MAX, self._clock)
+            if isinstance(self._receiver, MailReceiver):
+                assert self._mails is not None
+                await self._mails.send(event)  # SMTP has timeouts of its own.
+            else:
+                sending = Deferred.fromCoroutine(self._receiver.send(event))
+                await sending.addTimeout(DELIVERY_SECONDS_MAX, self._clock)
         except NoAnswer:
             raise Undelivered(f"no answer within {DELIVERY_SECONDS_MAX:g} s") from None
         except Exception as error:
@@ -169,11 +183,12 @@ class Delivery:
             self._logger.failure("{receiver} broke", receiver=self._receiver.name)
             raise Undelivered(described(error)) from None
 
-    async def _fail(self, found: state.Receiver, why: str) -> state.Receiver:
-        """Note why, once, and give up after days: until somebody resumes it."""
-        now = self._store.now()
+    async def _fail(self, found: state.Receiver, error: Undelivered) -> state.Receiver:
+        """Record a new reason. Stop a receiver that is gone or has failed for days."""
+        now, why = self._store.now(), str(error)
         since = now if found.failing_since is None else found.failing_since
-        stopped = int(now - since >= DELIVERY_GIVEN_UP_SECONDS)
+        gone = isinstance(error, ReceiverGone)
+        stopped = int(gone or now - since >= DELIVERY_GIVEN_UP_SECONDS)
         if (found.why, found.stopped) == (why, stopped):
             return found
         self._logger.warn(

@@ -5,16 +5,16 @@ None is kept on disk: who gets no mail asks again.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
-from twisted.internet.task import deferLater
-from twisted.mail.smtp import SMTPClientError
 
-from cartnet.deliveries.delivery import Undelivered
-from cartnet.deliveries.mail import MailReceiver
+from cartnet.checkout.waiting import Turns, pause
+from cartnet.deliveries.errors import MailRejected, Undelivered
+from cartnet.deliveries.mail import Mailer
 from cartnet.deliveries.messages import new_password
 from cartnet.limits import (
+    DELIVERY_RETRY_SECONDS_MAX,
     DELIVERY_RETRY_SECONDS_MIN,
     RESET_MAIL_SECONDS_MAX,
     RESET_MAILS_WAITING_MAX,
@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     from cartnet.topology.receivers import Mail
     from cartnet.topology.shop import Shop
 
+CONNECTIONS_MAX: Final = 32
+
 
 class LinkMail:
     """Mails links, while whoever has asked for one is answered already."""
@@ -40,9 +42,8 @@ class LinkMail:
         self._shop = shop
         self._seams = seams
         self._logger = logger
-        self._sender = MailReceiver(
-            "links", lambda _: None, mail, reactor, seams.clock, logger
-        )
+        self._mailer = Mailer(mail, reactor, seams.clock)
+        self._connections = Turns(CONNECTIONS_MAX)
         self._waiting = 0
 
     def __call__(self, address: str, username: str, link: str) -> None:
@@ -64,25 +65,20 @@ class LinkMail:
         self._waiting -= 1
 
     async def _send(self, message: Message, name: str) -> None:
-        clock, pause = self._seams.clock, DELIVERY_RETRY_SECONDS_MIN
+        clock, delay = self._seams.clock, DELIVERY_RETRY_SECONDS_MIN
         deadline = clock.seconds() + RESET_MAIL_SECONDS_MAX
+        why = "too many others were being sent"
         while True:
-            is_final = False
             try:
-                await self._sender.post(message, name)
+                async with self._connections:
+                    if clock.seconds() > deadline:
+                        break
+                    await self._mailer.send(message, name)
                 return
-            except UnicodeError:
-                why, is_final = "mail cannot be addressed like that", True
-            except SMTPClientError as error:
-                # What the server says may repeat the address.
-                why = f"the server answers {error.code}"
-                is_final = bool(error.addresses) and error.code >= 500
-            except Undelivered as error:
+            except (MailRejected, Undelivered) as error:
                 why = str(error)
-            if is_final or clock.seconds() + pause > deadline:
-                self._logger.warn(
-                    "a link to a new password is not sent: {why}", why=why
-                )
-                return
-            await deferLater(clock, pause)
-            pause *= 2
+                if isinstance(error, MailRejected) and error.permanent:
+                    break
+            await pause(clock, delay)
+            delay = min(2 * delay, DELIVERY_RETRY_SECONDS_MAX)
+        self._logger.warn("a link to a new password is not sent: {why}", why=why)

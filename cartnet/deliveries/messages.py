@@ -118,7 +118,7 @@ def to_owner(shop: Shop, owner: str, order: Order) -> Message | None:
 def given_up(shop: Shop, owner: str, receiver: str, why: str, at: int) -> Message:
     """Return what the owner is written of a receiver that is tried no more."""
     text = (
-        f"{receiver} has taken nothing for three days: {shown(why)}\n\n"
+        f"{receiver} does not accept events: {shown(why)}\n\n"
         "It is tried no more. Nothing is lost: once it works again, resume it on the"
         " page of the programs, and it gets everything since."
     )

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
-from twisted.mail.smtp import SMTPClientError
+from twisted.internet.defer import Deferred
+from twisted.internet.defer import TimeoutError as TimedOut
 
-from cartnet.deliveries.delivery import Delivery, Undelivered, described
-from cartnet.deliveries.mail import MailReceiver
+from cartnet.deliveries.errors import MailRejected, Undelivered, described
+from cartnet.deliveries.mail import Mailer, MailReceiver
 from cartnet.deliveries.messages import given_up, to_owner, to_shopper
 from cartnet.deliveries.webhook import WebhookReceiver
 from cartnet.topology.receivers import CUSTOMERS, OWNER
@@ -19,26 +20,29 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.calls.order_feed import OrderFeed
-    from cartnet.deliveries.delivery import GivenUp, Receiver
+    from cartnet.deliveries.delivery import Delivery, GivenUp, Receiver
     from cartnet.seams import Seams
     from cartnet.topology.configuration import Configuration
+
+WARNING_SECONDS_MAX: Final = 60.0
+"""A stopped receiver cannot be resumed while the owner is being told about it."""
 
 
 def receivers(
     configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
-) -> list[Receiver]:
+) -> list[Receiver | MailReceiver]:
     """Make all that the configuration names."""
-    found: list[Receiver] = [
+    found: list[Receiver | MailReceiver] = [
         WebhookReceiver(webhook, reactor, seams.wall)
         for webhook in configuration.webhooks
     ]
     mail, shop = configuration.mail, configuration.shop
     if mail is not None:
-        write = partial(to_shopper, shop)
-        found.append(MailReceiver(CUSTOMERS, write, mail, reactor, seams.clock, logger))
+        mailer = Mailer(mail, reactor, seams.clock)
+        found.append(MailReceiver(CUSTOMERS, partial(to_shopper, shop), mailer))
         if mail.owner is not None:
             write = partial(to_owner, shop, mail.owner)
-            found.append(MailReceiver(OWNER, write, mail, reactor, seams.clock, logger))
+            found.append(MailReceiver(OWNER, write, mailer))
     return found
 
 
@@ -56,10 +60,12 @@ def warning(
             return
         at = int(seams.wall())
         message = given_up(shop, mail.owner, receiver, why, at)
-        sender = MailReceiver(OWNER, lambda _: None, mail, reactor, seams.clock, logger)
+        sending = Mailer(mail, reactor, seams.clock).send(message, f"given-up.{at}")
         try:
-            await sender.post(message, f"given-up.{at}")
-        except (SMTPClientError, UnicodeError, Undelivered) as error:
+            await Deferred.fromCoroutine(sending).addTimeout(
+                WARNING_SECONDS_MAX, seams.clock
+            )
+        except (MailRejected, Undelivered, TimedOut) as error:
             logger.warn(
                 "the owner is not told that {receiver} is given up: {why}",
                 receiver=receiver,
@@ -74,9 +80,9 @@ class Deliveries:
 
     def __init__(
         self,
-        receivers: list[Receiver],
+        receivers: list[Receiver | MailReceiver],
         orders: OrderFeed,
-        begin: Callable[[Receiver], Delivery],
+        begin: Callable[[Receiver | MailReceiver], Delivery],
     ) -> None:
         """:param begin: begins a receiver's delivery out of ``orders``."""
         self._receivers = receivers

@@ -30,6 +30,7 @@ Read in this order::
     importing.py     catalogues that count as a whole
     takings.py       the decision of a checkout: all lines or none
     feed.py          the places of all shards' events, and how far receivers are
+    undelivered.py   mails that were deferred or have failed
     staff.py         who may do what
     books.py         whether stock is conserved
 

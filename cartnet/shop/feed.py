@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.shop import undelivered
 from cartnet.shop.answers import Nothing, Part
 from cartnet.shop.state import FinishedOrders, OrderCounts, Places, Receiver
 
@@ -57,6 +58,8 @@ def keep(tables: Tables, command: KeepReceivers) -> Nothing:
     for each in receivers(tables):
         if each.name not in command.names:
             tables.remove(each)
+            for mail in undelivered.of_receiver(tables, each.name):
+                tables.remove(mail)
     return Nothing()
 
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, assert_never
 
 import msgspec
 
+from cartnet import versions
 from cartnet.shop import (
     accounts,
     catalogue,
@@ -22,6 +23,7 @@ from cartnet.shop import (
     keys,
     staff,
     takings,
+    undelivered,
 )
 from cartnet.shop.answers import (
     Answer,
@@ -44,9 +46,11 @@ from cartnet.shop.inventory_commands import (
     ChangeItem,
     ChangeStock,
     CreateToken,
+    ForgetMail,
     ImportItems,
     InventoryCommand,
     KeepReceivers,
+    NoteMail,
     NoteReceiver,
     PlaceEvents,
     PutItem,
@@ -54,6 +58,7 @@ from cartnet.shop.inventory_commands import (
     RemoveItem,
     RemoveToken,
     ResetInventory,
+    RetryMail,
     SetOperatorPassword,
     SetStock,
     StageItems,
@@ -77,6 +82,7 @@ from cartnet.shop.state import (
     StagedItems,
     Taking,
     Token,
+    UndeliveredMail,
 )
 
 if TYPE_CHECKING:
@@ -120,6 +126,7 @@ class InventoryMachine:
         Description,
         StagedItems,
         StaffMember,
+        UndeliveredMail,
     )
 
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
@@ -139,6 +146,9 @@ class InventoryMachine:
                 return accounts.set_operator_password(
                     tables, now, command.password_hash, replaced=command.replace
                 )
+            case NoteReceiver() if group.version(tables) >= versions.V7:
+                # A new shop registers its receivers before it can take an order.
+                return feed.note(tables, command)
             case _ if group.group_id(tables) is None:
                 # What it is to hold at first is not there yet: nothing could be taken.
                 return group.FORMING
@@ -152,6 +162,12 @@ class InventoryMachine:
                 return feed.note(tables, command)
             case KeepReceivers():
                 return feed.keep(tables, command)
+            case NoteMail():
+                return undelivered.note(tables, command)
+            case ForgetMail():
+                return undelivered.forget(tables, command)
+            case RetryMail():
+                return undelivered.retry(tables, command)
             case (
                 PutItem()
                 | ChangeItem()

@@ -270,6 +270,42 @@ class KeepReceivers(Command, frozen=True, tag="keep_receivers"):
     names: tuple[str, ...]
 
 
+class NoteMail(Command, frozen=True, tag="note_mail"):
+    """Record that a mail was deferred or has failed.
+
+    The fields are those of :class:`cartnet.shop.state.UndeliveredMail`.
+    """
+
+    since = versions.V7
+
+    name: str
+    place: int
+    order_id: str
+    number: int | None
+    event: str
+    first_tried_at: int
+    why: str
+    due_at: int
+    failed: int
+
+
+class ForgetMail(Command, frozen=True, tag="forget_mail"):
+    """Remove the record of a mail that was delivered after all, or failed long ago."""
+
+    since = versions.V7
+
+    name: str
+    place: int
+
+
+class RetryMail(Command, frozen=True, tag="retry_mail"):
+    """Try the undelivered mails of one order again, or those of all orders."""
+
+    since = versions.V7
+
+    order: str | None = None
+
+
 class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
     """Let a program in, which proves itself by ``token``: the SHA-256, in hex."""
 
@@ -326,6 +362,9 @@ InventoryCommand = (
     | PlaceEvents
     | NoteReceiver
     | KeepReceivers
+    | NoteMail
+    | ForgetMail
+    | RetryMail
     | CreateToken
     | RemoveToken
     | StageItems

@@ -461,6 +461,41 @@ class Receiver(msgspec.Struct, frozen=True, gc=False):
     stopped: int = 0
 
 
+@stored(
+    "undelivered_mails",
+    "name",
+    "place",
+    indexes=(
+        "undelivered_mails_due ON undelivered_mails (name, due_at)",
+        "undelivered_mails_of_order ON undelivered_mails (order_id)",
+    ),
+)
+class UndeliveredMail(msgspec.Struct, frozen=True, gc=False):
+    """A mail about an order that the mail server has not accepted (since version 7).
+
+    It holds no address and no text, because deleting an account does not reach the
+    inventory. Each attempt writes the mail anew from the event in the feed.
+
+    :ivar name: of its :class:`Receiver`.
+    :ivar place: of its event in the feed.
+    :ivar number: the order's number, or null.
+    :ivar event: what happened to the order, such as ``placed`` or ``shipped``.
+    :ivar why: the outcome of the last attempt.
+    :ivar due_at: when it is tried again or, if it has failed, forgotten.
+    :ivar failed: 1 if it is not tried again unless staff asks for that.
+    """
+
+    name: str
+    place: int
+    order_id: str
+    number: int | None
+    event: str
+    first_tried_at: int
+    why: str
+    due_at: int
+    failed: int
+
+
 @stored("tokens", "session", unique=("name",), kept=True)
 class Token(msgspec.Struct, frozen=True, gc=False):
     """What a program proves its rights by.

@@ -35,7 +35,7 @@ class Webhook:
     """A program that gets every event by POST."""
 
     name: str
-    url: str
+    url: str = field(repr=False)
     secret: bytes = field(repr=False)
 
 

@@ -7,6 +7,7 @@ Read in this order::
     requests.py     a line -> a request
     forms.py        the form of every value, and how to say what is right
     usernames.py    what a username may be, and when two are the same
+    mail_addresses.py  the syntax and the encoding of e-mail addresses
     arguments.py    the arguments of every call
     answers.py      what calls answer
     call.py         what a call's definition says, and the check of its arguments

@@ -86,9 +86,12 @@ class ReceiverState(msgspec.Struct):
     """A webhook, or who gets mail.
 
     :ivar waiting: how many events it has not had yet.
-    :ivar failing_since: when the next of them was first tried, or null.
+    :ivar failing_since: when the next of them, or else the oldest deferred mail, was
+        first tried; null if there is neither.
     :ivar why: what came of the last try.
     :ivar stopped: whether it has to be resumed.
+    :ivar deferred: the number of its mails that will be tried again.
+    :ivar failed: the number of its mails that have failed in the last 30 days.
     """
 
     name: str
@@ -96,12 +99,39 @@ class ReceiverState(msgspec.Struct):
     failing_since: int | None
     why: str | None
     stopped: bool
+    deferred: int = 0
+    failed: int = 0
 
 
 class Receivers(msgspec.Struct):
     """All who get the feed of orders."""
 
     receivers: tuple[ReceiverState, ...]
+
+
+class UndeliveredMail(msgspec.Struct):
+    """A mail about an order that the mail server has not accepted.
+
+    :ivar receiver: ``mail to customers`` or ``mail to the owner``.
+    :ivar number: the order's number.
+    :ivar event: what happened to the order, such as ``placed`` or ``shipped``.
+    :ivar why: the outcome of the last attempt.
+    :ivar retry_at: when it is tried again; null if it has failed.
+    """
+
+    receiver: str
+    order: str
+    number: int | None
+    event: str
+    first_tried_at: int
+    why: str
+    retry_at: int | None
+
+
+class UndeliveredMails(msgspec.Struct):
+    """The newest 100 undelivered mails, newest first."""
+
+    mails: tuple[UndeliveredMail, ...]
 
 
 class Account(msgspec.Struct):

@@ -74,6 +74,7 @@ from cartnet.wire.forms import (
     Username,
     Word,
 )
+from cartnet.wire.mail_addresses import encode_address, is_address
 from cartnet.wire.shown import shown
 from cartnet.wire.usernames import canonical_username
 
@@ -114,8 +115,13 @@ class CreateAccount(Credentials, frozen=True):
     email: Email | None = None
 
     def __post_init__(self) -> None:
-        if _fold(self, self.username) == OPERATOR:
+        typed = self.username
+        if _fold(self, typed) == OPERATOR:
             raise ValueError(f"username must not be {OPERATOR}, which is reserved")
+        _check_email("email", self.email)
+        if self.email is None and not typed.isascii() and is_address(typed):
+            # A username can serve as the address, but folding turns ß into ss.
+            msgspec.structs.force_setattr(self, "email", typed)
 
 
 class Login(Credentials, frozen=True):
@@ -147,6 +153,9 @@ class DeleteAccount(OfAccount, frozen=True):
 
 class ChangeAccount(DeleteAccount, frozen=True, kw_only=True):
     email: EmailOrNone
+
+    def __post_init__(self) -> None:
+        _check_email("email", self.email)
 
 
 class RequestReset(Arguments, frozen=True):
@@ -221,6 +230,12 @@ class ListOrderEvents(Arguments, frozen=True):
 
 class ResumeReceiver(Arguments, frozen=True):
     name: Line
+
+
+class MailOfOrder(Arguments, frozen=True):
+    """The mails of one order or, without ``order``, of all orders."""
+
+    order: OrderId | None = None
 
 
 class ListItems(Arguments, frozen=True):
@@ -355,6 +370,9 @@ class Checkout(Arguments, frozen=True):
     expected_total: Total | None = None
     version: Index | None = None
     contact: _ContactForm | None = None
+
+    def __post_init__(self) -> None:
+        _check_email("contact.email", self.contact and self.contact.email)
 
 
 SetQuantity = of(commands.SetQuantity, quantity=QuantityOrNone)
@@ -519,6 +537,16 @@ def _fold(credentials: Any, username: str) -> str:
     if folded != username:
         msgspec.structs.force_setattr(credentials, "username", folded)
     return folded
+
+
+def _check_email(name: str, address: str | None) -> None:
+    try:
+        if address:
+            encode_address(address)
+    except ValueError as error:
+        raise ValueError(
+            f"{name} must be {described(Email)}, not {shown(address)}: {error}"
+        ) from None
 
 
 def fields_of(form: Any) -> dict[str, Any]:

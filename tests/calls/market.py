@@ -58,7 +58,9 @@ class Sink:
 class Market:
     """One replica a group, which leads, and a router before them."""
 
-    def __init__(self, shop: Shop | None = None) -> None:
+    def __init__(
+        self, shop: Shop | None = None, receivers: tuple[str, ...] = ()
+    ) -> None:
         self.clock = Clock()
         self.caller = STRANGER
         self._events: list[Any] = []
@@ -82,6 +84,7 @@ class Market:
             *common,
             operator_password=PASSWORD,
             first_password=FirstPasswords([]),
+            receivers=receivers,
             idle_minutes=(shop or Shop()).idle_minutes,
         )
         self._calls = {"it": inventory}

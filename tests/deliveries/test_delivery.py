@@ -8,11 +8,14 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet import versions
 from cartnet.calls.order_feed import Event, OrderFeed
 from cartnet.calls.shard_ids import ShardIds
-from cartnet.deliveries.delivery import Delivery, Undelivered
+from cartnet.deliveries.delivery import RETRY_AFTER_SECONDS_MAX, Delivery
+from cartnet.deliveries.errors import ReceiverGone, Undelivered
 from cartnet.errors import Refused
 from cartnet.limits import DELIVERY_GIVEN_UP_SECONDS, DELIVERY_SECONDS_MAX
+from cartnet.shop.inventory_commands import KeepReceivers
 from tests.calls.market import TIMEOUT, Market
 from tests.calls.memory import quiet
 
@@ -142,6 +145,8 @@ class DeliveryTests(SynchronousTestCase):
                 "failing_since": None,
                 "why": None,
                 "stopped": False,
+                "deferred": 0,
+                "failed": 0,
             },
         )
 
@@ -163,6 +168,33 @@ class DeliveryTests(SynchronousTestCase):
         self.market.run(2)
 
         self.assertEqual(self.books.taken, self.expected())
+
+    def test_gone(self) -> None:
+        """A receiver that is gone is paused at once, and keeps its events."""
+        self.books.breaks = ReceiverGone("it answers with status 410")
+        self.order(2)
+        self.market.run(30)
+        self.assertEqual(self.books.tries, 1)
+        self.assertEqual((self.state()["stopped"], self.state()["waiting"]), (True, 2))
+        self.assertEqual(len(self.given_up), 1)
+
+        self.books.breaks = None
+        self.market.ask("resume_receiver", self.market.operator, name="webhook:books")
+        self.market.run(2)
+
+        self.assertEqual(self.books.taken, self.expected())
+
+    def test_retry_after(self) -> None:
+        """The next attempt waits as long as the receiver asks, but at most a day."""
+        for asked, waited in ((1000, 1000), (float("inf"), RETRY_AFTER_SECONDS_MAX)):
+            self.books.breaks = Undelivered("busy", retry_after=asked)
+            self.order()
+            self.market.run(1)
+            self.books.breaks, tries = None, self.books.tries
+            self.market.clock.advance(waited - 5)
+            self.assertEqual(self.books.tries, tries)
+            self.market.run(6)
+            self.assertEqual(self.books.taken, self.expected())
 
     def test_leaders_change(self) -> None:
         """The next leader goes on where the last one was."""
@@ -210,3 +242,36 @@ class DeliveryTests(SynchronousTestCase):
         self.market.run(3)
 
         self.assertEqual(self.books.taken, self.expected())
+
+
+class FirstOrdersTests(SynchronousTestCase):
+    """A configured receiver gets the orders that come before its delivery begins."""
+
+    def waiting(self, market: Market) -> dict[str, int]:
+        receivers = market.ask("list_receivers", market.operator)["receivers"]
+        return {each["name"]: each["waiting"] for each in receivers}
+
+    def test_registered_before_the_shop_opens(self) -> None:
+        """The log registers a receiver before it gives the inventory its id."""
+        market = Market(receivers=("webhook:books",))
+        self.addCleanup(market.stop)
+
+        log = b"".join(market.groups["it"].entries)
+        self.assertLess(log.index(b'"note_receiver"'), log.index(b'"found"'))
+        self.assertEqual(self.waiting(market), {"webhook:books": 0})
+
+    def test_registered_before_the_first_event(self) -> None:
+        """A leader that could not register a receiver when it was elected does so
+        before it places an event."""
+        market = Market(receivers=("webhook:books",))
+        self.addCleanup(market.stop)
+        inventory = market.groups["it"]
+        inventory.members["it0"].propose(KeepReceivers(()))
+        inventory.version = versions.V7 - 1
+        inventory.elect("it0")
+        self.assertEqual(self.waiting(market), {})
+
+        market.order(market.log_in("s1", "ann"))
+        market.run(1)
+
+        self.assertEqual(self.waiting(market), {"webhook:books": 1})

@@ -16,7 +16,7 @@ from twisted.web.server import NOT_DONE_YET, Site
 from typing_extensions import override
 
 from cartnet.calls.order_feed import Event
-from cartnet.deliveries.delivery import Undelivered
+from cartnet.deliveries.errors import ReceiverGone, Undelivered
 from cartnet.deliveries.webhook import WebhookReceiver
 from cartnet.topology.receivers import Webhook
 
@@ -33,6 +33,7 @@ class Server(Resource):
     def __init__(self) -> None:
         super().__init__()
         self.status: int | None = 204
+        self.retry_after: str | None = None
         self.got: list[tuple[dict[str, str], bytes]] = []
         self.asked: Deferred[None] = Deferred()
 
@@ -47,6 +48,8 @@ class Server(Resource):
             self.asked.callback(None)
             return NOT_DONE_YET
         request.setResponseCode(self.status)
+        if self.retry_after is not None:
+            request.setHeader("Retry-After", self.retry_after)
         if self.status == 302:
             request.setHeader("Location", "/elsewhere")
         return b""
@@ -95,6 +98,51 @@ class WebhookTests(TestCase):
             said = await self.refused(self.receiver)
             self.assertEqual(said, f"it answers with status {status}")
         self.assertEqual(len(self.server.got), 3)
+
+    async def test_gone(self) -> None:
+        """410 is reported as a receiver that wants no more events."""
+        self.server.status = 410
+        with self.assertRaises(ReceiverGone):
+            await self.receiver.send(EVENT)
+
+    async def test_retry_after(self) -> None:
+        """Retry-After is read as seconds or as any of HTTP's three date formats."""
+        self.server.status = 429
+        for header, seconds in {
+            "120": 120,
+            "Thu, 01 Jan 1970 01:00:00 GMT": 3600 - 1700.9,
+            "Thursday, 01-Jan-70 01:00:00 GMT": 3600 - 1700.9,
+            "Thu Jan  1 01:00:00 1970": 3600 - 1700.9,
+            "Thu, 01 Jan 1970 00:00:01 GMT": 0,
+            "Thu, 99 Jan 1970 01:00:00 GMT": 0,
+            "-5": 0,
+            "nan": 0,
+            "": 0,
+        }.items():
+            self.server.retry_after = header
+            with self.assertRaises(Undelivered) as caught:
+                await self.receiver.send(EVENT)
+            self.assertEqual(caught.exception.retry_after, seconds, header)
+
+    async def test_credentials(self) -> None:
+        """``user:password@`` is percent-decoded and sent as Basic authentication."""
+        host = f"127.0.0.1:{self.port}"
+        await self.at(f"http://ann:p%2Fw:@%C3%A4@{host}/a@b").send(EVENT)
+        await self.at(f"http://{host}/a@b?next=http://c:d@e").send(EVENT)
+
+        [(first, _), (second, _)] = self.server.got
+        expected = base64.b64encode("ann:p/w:@ä".encode()).decode()
+        self.assertEqual(first["authorization"], f"Basic {expected}")
+        self.assertEqual(first["host"], host)
+        self.assertNotIn("authorization", second)
+
+    async def test_password_not_shown(self) -> None:
+        """No error repeats the password, even if it makes the URL invalid."""
+        self.server.status = 401
+        for password in ("hunter2", "hunter2/x", "hunter2#x", "hunter2?x"):
+            url = f"http://127.0.0.1:{password}@127.0.0.1:{self.port}/"
+            self.assertNotIn("hunter2", await self.refused(self.at(url)))
+            self.assertNotIn("hunter2", repr(Webhook("books", url, SECRET)))
 
     async def test_nobody_there(self) -> None:
         """A server that is away is told of in one line."""

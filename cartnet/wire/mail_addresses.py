@@ -1,0 +1,83 @@
+"""E-mail addresses: encoding for SMTP, and the syntax check of the encoded form.
+
+Only syntax is checked. Dotless domains (``root@localhost``) and reserved ones
+(``shop.example``) are valid, and nothing is looked up.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+import idna
+
+LOCAL_PART_BYTES_MAX: Final = 64
+ADDRESS_BYTES_MAX: Final = 254
+"""The limits of RFC 5321, section 4.5.3.1."""
+
+_ATOM: Final = re.compile(r"[A-Za-z0-9!#$%&'*+/=?^_`{|}~\-\xa1-\U0010ffff]+")
+"""RFC 5321's atom, with the characters that RFC 6531 adds."""
+
+_ENCODED_WORD: Final = re.compile(r"=\?.*\?=")
+"""Mail programs would decode this (RFC 2047) and read another address."""
+
+_LABEL: Final = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)")
+"""Host names in private networks often have underscores."""
+
+
+def encode_address(address: str, *, stored: bool = False) -> str:
+    """Return an address as SMTP carries it, with the domain encoded by IDNA 2008.
+
+    The local part is left as it is. If it is not ASCII, the server needs SMTPUTF8.
+
+    :param stored: also accept domains with symbols, which only IDNA 2003 allows and
+        which earlier releases accepted and mailed.
+    :raises ValueError: the address is invalid. The message does not repeat it.
+    """
+    local, _, domain = address.rpartition("@")
+    if (
+        not local.isprintable()
+        or not all(_ATOM.fullmatch(atom) for atom in local.split("."))
+        or _ENCODED_WORD.search(local)
+    ):
+        raise ValueError("the part before the @ is not valid")
+    encoded = f"{local}@{_encode_domain(domain, stored)}"
+    if (
+        len(local.encode()) > LOCAL_PART_BYTES_MAX
+        or len(encoded.encode()) > ADDRESS_BYTES_MAX
+    ):
+        raise ValueError("it is too long")
+    return encoded
+
+
+def is_address(text: str) -> bool:
+    """Return whether a text is a valid e-mail address."""
+    try:
+        encode_address(text)
+    except ValueError:
+        return False
+    return True
+
+
+def _encode_domain(domain: str, stored: bool) -> str:
+    try:
+        if not domain.isascii():
+            # Folds case and width as browsers do, but keeps ß and ς.
+            domain = idna.uts46_remap(domain, std3_rules=False)
+        labels = [
+            _encode_label(label, stored)
+            for label in domain.removesuffix(".").split(".")
+        ]
+    except ValueError:
+        labels = []
+    if not labels or not all(_LABEL.fullmatch(label) for label in labels):
+        raise ValueError("the domain is not valid")
+    return ".".join(labels)
+
+
+def _encode_label(label: str, stored: bool) -> str:
+    if label.isascii():
+        return label
+    if stored:
+        return f"xn--{label.encode('punycode').decode()}"
+    return idna.alabel(label).decode()

@@ -1,0 +1,114 @@
+"""An aiosmtpd server on loopback whose replies a test can script."""
+
+from __future__ import annotations
+
+import asyncio
+import email
+import email.policy
+import socket
+import threading
+from email.message import EmailMessage
+from typing import Any, NamedTuple
+
+from aiosmtpd.smtp import SMTP
+
+
+class Received(NamedTuple):
+    """A mail that the server has accepted."""
+
+    sender: str
+    recipient: str
+    options: list[str]
+    content: bytes
+    over_tls: bool
+
+    @property
+    def message(self) -> EmailMessage:
+        text = self.content.decode()
+        return email.message_from_string(text, policy=email.policy.default)
+
+
+class SmtpServer:
+    """Accepts every mail unless it is told otherwise.
+
+    :ivar replies: by step (``MAIL``, ``RCPT`` or ``DATA``) and address, the reply that
+        replaces the positive one. ``hang up`` closes the connection.
+    :ivar reached: the steps that clients have reached, each with the address.
+    :ivar proceed: while this is cleared, the server does not answer ``stalls_at``.
+    """
+
+    def __init__(self, implicit_tls: Any = None, **options: Any) -> None:
+        """:param options: of :class:`aiosmtpd.smtp.SMTP`."""
+        self.replies: dict[tuple[str, str], str] = {}
+        self.reached: list[tuple[str, str]] = []
+        self.received: list[Received] = []
+        self.stalls_at: str | None = None
+        self.proceed = threading.Event()
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self.port: int = self._listener.getsockname()[1]
+        self._stopping = threading.Event()
+        serving = self._serve(implicit_tls, options)
+        self._thread = threading.Thread(target=asyncio.run, args=(serving,))
+        self._thread.start()
+
+    def stop(self) -> None:
+        self._stopping.set()
+        self._thread.join()
+
+    def recipients(self) -> list[str]:
+        return [mail.recipient for mail in self.received]
+
+    async def _serve(self, implicit_tls: Any, options: dict[str, Any]) -> None:
+        sessions: list[SMTP] = []
+
+        def session() -> SMTP:
+            sessions.append(SMTP(self, hostname="mail.example", **options))
+            return sessions[-1]
+
+        server = await asyncio.get_running_loop().create_server(
+            session, sock=self._listener, ssl=implicit_tls
+        )
+        await asyncio.to_thread(self._stopping.wait)
+        server.close()
+        for each in sessions:
+            if isinstance(each.transport, asyncio.Transport):
+                each.transport.abort()
+        await asyncio.sleep(0)
+
+    async def _scripted(self, server: Any, step: str, address: str) -> str | None:
+        self.reached.append((step, address))
+        while step == self.stalls_at and not self.proceed.is_set():
+            await asyncio.sleep(0.01)
+        reply = self.replies.get((step, address))
+        if reply == "hang up":
+            server.transport.abort()
+        return reply
+
+    async def handle_MAIL(  # noqa: N802 (aiosmtpd's name)
+        self, server: Any, _: Any, envelope: Any, address: str, options: list[str]
+    ) -> str:
+        envelope.mail_from, envelope.mail_options = address, options
+        return await self._scripted(server, "MAIL", address) or "250 OK"
+
+    async def handle_RCPT(  # noqa: N802 (aiosmtpd's name)
+        self, server: Any, _: Any, envelope: Any, address: str, options: list[str]
+    ) -> str:
+        envelope.rcpt_tos.append(address)
+        return await self._scripted(server, "RCPT", address) or "250 OK"
+
+    async def handle_DATA(  # noqa: N802 (aiosmtpd's name)
+        self, server: Any, _: Any, envelope: Any
+    ) -> str:
+        [recipient] = envelope.rcpt_tos
+        reply = await self._scripted(server, "DATA", recipient)
+        if reply is None:
+            self.received.append(
+                Received(
+                    envelope.mail_from,
+                    recipient,
+                    envelope.mail_options,
+                    envelope.content,
+                    server.transport.get_extra_info("ssl_object") is not None,
+                )
+            )
+        return reply or "250 OK"
