@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet import versions
 from cartnet.admin.format import detailed, listed
 from cartnet.replica.status import Status
 
@@ -16,7 +17,7 @@ class StoppedTests(SynchronousTestCase):
         self.leader = Status(
             *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1),
             stopped="tables differ",
-            speaks=6,
+            speaks=versions.NEWEST,
         )
 
     def test_listed(self) -> None:
@@ -82,7 +83,9 @@ class FrontTests(SynchronousTestCase):
 
     def test_shown(self) -> None:
         """There is nothing to tell of a log."""
-        front = Status(*("lb0", "10.0.0.1:8005", "lb", "alive", "leader"), speaks=6)
+        front = Status(
+            *("lb0", "10.0.0.1:8005", "lb", "alive", "leader"), speaks=versions.NEWEST
+        )
 
         self.assertEqual(
             listed([front]), ["lb0  10.0.0.1:8005  alive  the database answers"]
