@@ -101,7 +101,7 @@ class DatabaseGroups:
                 configuration.operator_password_file, inventory.name
             ),
             receivers=configuration.receivers,
-            idle_minutes=configuration.shop.idle_minutes,
+            shop=configuration.shop,
         )
         self._add(topology.inventory, stock)
         for group in topology.shards:

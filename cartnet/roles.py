@@ -32,7 +32,7 @@ from cartnet.limits import (
     TICK_SECONDS,
 )
 from cartnet.observability.logs import LoggedService, Logs
-from cartnet.observability.terminal import say
+from cartnet.observability.terminal import warn
 from cartnet.outside import outside
 from cartnet.process import Process
 from cartnet.replica.gate import Gate
@@ -140,7 +140,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     seen: Mapping[str, GroupClient | LocalClient] = asked
     if groups is None:
         tell_differences(book, configuration.source, logger)
-        warn_of_other_members(book, configuration.source, partial(_warn, logger))
+        warn_of_other_members(book, configuration.source, partial(warn, logger))
         finding = Finding(book, asked, seams.clock)
         reactor.callWhenRunning(finding.start)
         reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
@@ -201,11 +201,6 @@ def _run_schedule(
 
     reactor.callWhenRunning(start)
     reactor.addSystemEventTrigger("before", "shutdown", schedule.stop)
-
-
-def _warn(logger: Logger, line: str) -> None:
-    logger.warn("{line}", line=line)
-    say(f"warning  {line}")
 
 
 def secured(
@@ -566,7 +561,7 @@ class Replicas:
                         shard_check=self._shard_check,
                     ),
                     receivers=configuration.receivers,
-                    idle_minutes=configuration.shop.idle_minutes,
+                    shop=configuration.shop,
                 )
             case _:
                 assert_never(group.kind)

@@ -44,6 +44,7 @@ Read in this order::
     catalogue.py         a balancer's copy of the inventory
     catalogue_feed.py    watch_inventory out of that copy
     pricing.py           a cart with the names and prices of that copy
+    currency.py          finds the shop's currency, and records it in a log
     shop_info.py         what everybody may know of the shop
 
 Commands go to a :class:`~cartnet.shop.store.Store`, answers to a listener. Who leads,

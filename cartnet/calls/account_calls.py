@@ -22,6 +22,7 @@ from cartnet.shop.commands import (
     DeleteAccount,
     EndSessions,
     OpenGuest,
+    RevokeResets,
     SetPassword,
 )
 from cartnet.shop.group import time_at
@@ -144,6 +145,7 @@ class AccountCalls(OwnAccount):
             "request_reset": self._request_reset,
             "create_reset": self._create_reset,
             "reset_password": self._reset_password,
+            "revoke_resets": self._revoke_resets,
         }
 
     # --- Made ------------------------------------------------------------------------
@@ -168,6 +170,7 @@ class AccountCalls(OwnAccount):
                 key=key,
                 email=email,
                 skeleton=None if looks == username else looks,
+                guest_session=self._guest_session(asked),
             )
             answer = await self.answering.propose(command, asked.deadline)
             if isinstance(answer, AccountExists):
@@ -175,6 +178,13 @@ class AccountCalls(OwnAccount):
             else:
                 assert isinstance(answer, AccountCreated)
         return {"user": username, "shard": store.group.name}
+
+    def _guest_session(self, asked: Asked) -> str | None:
+        """Return the session whose orders are to move to the new account, if any."""
+        session = asked.request.session
+        if not asked.args.keep_orders or self.answering.store.version < versions.V7:
+            return None
+        return None if session is None else hashed(session)
 
     def _email(self, asked: Asked) -> str | None:
         """Return where a new account gets its mail, if that is known.
@@ -267,10 +277,11 @@ class AccountCalls(OwnAccount):
             self._mails.admit(username)
         except Refused:
             return {}  # Enough are on their way.
+        token = await self._allow_reset(asked, username)
+        # Read afterwards: a later change of address revokes the token.
         account = await self.answering.read_now(
             asked, lambda tables: accounts.find(tables, username)
         )
-        token = await self._allow_reset(asked, username)
         if account is not None and account.email is not None:
             self._mail_link(account.email, username, self._link(username, token) or "")
         return {}
@@ -288,6 +299,12 @@ class AccountCalls(OwnAccount):
             AllowReset(username, hashed(token)), asked.deadline
         )
         return token
+
+    async def _revoke_resets(self, asked: Asked) -> object:
+        if self.answering.store.version >= versions.V7:
+            command = RevokeResets(asked.args.username)
+            await self.answering.propose(command, asked.deadline)
+        return {}
 
     def _link(self, username: str, token: str) -> str | None:
         if self._shop.url is None:

@@ -74,10 +74,16 @@ class AccountRoutes:
 
     async def _create_account(self, asked: Asked) -> object:
         _admit(self._registrations, asked)
-        home = await self._homes.assign(asked.args.username, asked.deadline)
+        # Orders cannot move between shards, so the account goes where they are.
+        session = asked.request.session if asked.args.keep_orders else None
+        wanted = None if session is None else session.partition(".")[0]
+        if wanted not in self._routing.shards:
+            wanted = session = None
+        home = await self._homes.assign(asked.args.username, asked.deadline, wanted)
         answer = await self._routing.shards.home(home).call(
             "create_account",
             _addressed(asked),
+            session=session,
             key=asked.request.key or self._routing.new_key(),
             resend=True,
             deadline=asked.deadline,

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.calls.catalogue_feed import CatalogueFeed
+from cartnet.calls.guarded import Guarded
 from cartnet.calls.shared_read import SharedRead
 from cartnet.errors import Refused
 from cartnet.replica.ports import Watching
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
     from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
 
     from cartnet.calls.asked import Asked
     from cartnet.calls.catalogue import Catalogue
@@ -40,7 +42,9 @@ class CatalogueRoutes:
         rights: Rights,
         catalogue: Catalogue,
         clock: IReactorTime,
+        logger: Logger,
     ) -> None:
+        self._logger = logger
         self._routing = routing
         self._rights = rights
         self._catalogue = catalogue
@@ -95,12 +99,33 @@ class CatalogueRoutes:
 
     async def _watch_inventory(self, asked: Asked) -> Watching:
         from_revision = asked.args.from_revision
+        patience = asked.deadline - self._clock.seconds()
         feed = self._feeds[await self._sees_hidden(asked)]
         if not await self._catalogue.wait_until_ready(self._clock, asked.deadline):
             raise Refused("unavailable", "the inventory has not been heard of yet")
         if from_revision is not None and from_revision > self._catalogue.revision:
             await self._catch_up(asked)
-        return Watching(lambda sink: feed.subscribe(sink, from_revision))
+        if not asked.args.all:
+            return Watching(lambda sink: feed.subscribe(sink, from_revision))
+
+        async def confirm() -> None:
+            deadline = self._clock.seconds() + patience
+            try:
+                await self._rights.confirm(asked.request.session, "catalogue", deadline)
+            except Refused as refused:
+                # This watch outlasts an outage, as the public one does.
+                if refused.code in ("unauthenticated", "forbidden"):
+                    raise
+
+        return Watching(
+            lambda sink: Guarded(
+                sink,
+                feed.subscribe(sink, from_revision),
+                confirm,
+                self._clock,
+                self._logger,
+            )
+        )
 
     async def _catch_up(self, asked: Asked) -> None:
         """Bring the copy to where the inventory is: a watcher claims to be further."""

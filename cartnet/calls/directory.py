@@ -136,7 +136,9 @@ class DirectoryCalls:
             )
         # Drawn here, not in the machine; where the name has a home already the answer
         # is that one.
-        shard = self._random.choice(self._shards)
+        shard = asked.args.preferred_shard
+        if shard not in self._shards:
+            shard = self._random.choice(self._shards)
         command = AssignShard(username=home_name(username), shard=shard)
         answer = await self._answering.propose(command, asked.deadline)
         assert isinstance(answer, Assigned)

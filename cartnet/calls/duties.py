@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 GROUP_ID_BYTES: Final = 8
 
+AFTER_RETRY_SECONDS: Final = 1.0
+
 
 class Leading(Protocol):
     """What runs on a group's leader alone."""
@@ -65,6 +67,7 @@ class Duties:
     find out for themselves whether they are done already, by a former leader say.
 
     :param before: steps that come before the group has its id, and calls are served.
+    :param after: steps that come once the group has its id and the newest version.
     :param broken: told of a failure that must not be: the replica is to stop.
     """
 
@@ -76,6 +79,7 @@ class Duties:
         logger: Logger,
         broken: Callable[[Failure], None],
         before: tuple[Callable[[], Awaitable[None]], ...] = (),
+        after: tuple[Callable[[], Awaitable[None]], ...] = (),
     ) -> None:
         self._store = store
         self._seams = seams
@@ -83,6 +87,7 @@ class Duties:
         self._logger = logger
         self._broken = broken
         self._steps = (*before, self._found)
+        self._after = after
         self._work: Deferred[None] | None = None
 
     def led(self) -> None:
@@ -106,9 +111,15 @@ class Duties:
             )
             while not await self._done(step):
                 await pause(self._seams.clock, backoff.next())
+        waiting, look_at = list(self._after), 0.0
+        clock = self._seams.clock
         while True:
-            await self._done(self._note_ahead)
-            await pause(self._seams.clock, AHEAD_LOOK_SECONDS)
+            if self._store.version == versions.NEWEST:
+                waiting = [step for step in waiting if not await self._done(step)]
+            if clock.seconds() >= look_at:
+                await self._done(self._note_ahead)
+                look_at = clock.seconds() + AHEAD_LOOK_SECONDS
+            await pause(clock, AFTER_RETRY_SECONDS if waiting else AHEAD_LOOK_SECONDS)
 
     async def _done(self, step: Callable[[], Awaitable[None]]) -> bool:
         try:

@@ -50,13 +50,21 @@ class Homes:
     async def locate(self, username: str, deadline: float) -> str | None:
         """Return the shard that ``username`` lives on, or None where it has none."""
         return await self._known_here(username) or await self._ask(
-            "locate", username, deadline
+            "locate", {"username": username}, deadline
         )
 
-    async def assign(self, username: str, deadline: float) -> str:
-        """Return the shard that ``username`` lives on, giving it one if need be."""
+    async def assign(
+        self, username: str, deadline: float, preferred: str | None = None
+    ) -> str:
+        """Return the shard that ``username`` lives on, giving it one if need be.
+
+        :param preferred: the shard for a new name; without it one is drawn.
+        """
+        args = {"username": username}
+        if preferred is not None:
+            args["preferred_shard"] = preferred
         shard = await self._known_here(username) or await self._ask(
-            "assign", username, deadline
+            "assign", args, deadline
         )
         assert shard is not None, "the directory assigns or refuses"
         return shard
@@ -79,12 +87,12 @@ class Homes:
         if len(self._known) > self._users_max:
             self._known.popitem(last=False)
 
-    async def _ask(self, call: str, username: str, deadline: float) -> str | None:
+    async def _ask(
+        self, call: str, args: dict[str, str], deadline: float
+    ) -> str | None:
         # Assigning twice is as good as once: the first answer stands.
-        answer = await self._directory.call(
-            call, {"username": username}, resend=True, deadline=deadline
-        )
+        answer = await self._directory.call(call, args, resend=True, deadline=deadline)
         shard = _HOME.decode(answer).shard
         if shard is not None:
-            self._remember(username, shard)
+            self._remember(args["username"], shard)
         return shard

@@ -8,18 +8,20 @@ from cartnet import versions
 from cartnet.calls.account_calls import OwnAccount
 from cartnet.calls.answering import Answering
 from cartnet.calls.asked import Asked
+from cartnet.calls.currency import CurrencyRecorder, ShopCurrency
 from cartnet.calls.duties import Duties
 from cartnet.calls.item_calls import ItemCalls, once_formed
 from cartnet.calls.logins import Logins
 from cartnet.calls.operator import OperatorAccount
 from cartnet.calls.place_feed import PlaceFeed
 from cartnet.calls.staff_calls import StaffCalls
+from cartnet.checkout.waiting import pause
 from cartnet.errors import Refused
 from cartnet.limits import BOOKS_SECONDS_MAX, ENTRIES_LOST_MAX
 from cartnet.replica.ports import Watching
 from cartnet.shop import books, feed, undelivered
 from cartnet.shop.answers import Parts
-from cartnet.shop.group import FORMING, group_id
+from cartnet.shop.group import FORMING, first_version, group_id
 from cartnet.shop.inventory_commands import (
     KeepReceivers,
     NoteReceiver,
@@ -28,6 +30,7 @@ from cartnet.shop.inventory_commands import (
     Take,
     TakeBack,
 )
+from cartnet.topology.shop import Shop
 from cartnet.wire.answers import (
     Receivers,
     ReceiverState,
@@ -56,6 +59,11 @@ T = TypeVar("T")
 
 MAILS_LISTED_MAX: Final = 100
 
+UPGRADE_WAIT_SECONDS: Final = 1.0
+"""How long a new inventory waits for its newest version before its first command."""
+
+UPGRADE_POLL_SECONDS: Final = 0.01
+
 
 class InventoryCalls:
     """Answers the inventory's calls on one replica; any one is a source of its feed.
@@ -64,7 +72,7 @@ class InventoryCalls:
     :param first_password: puts a made one where the operator finds it.
     :param beside: what else its leader does.
     :param receivers: who is to get the feed of orders, as the log calls them.
-    :param idle_minutes: after which a session of the operator's ends, if any.
+    :param shop: its currency, and when idle sessions end.
     :param broken: told of a failure that must not be: the replica is to stop.
     """
 
@@ -81,8 +89,9 @@ class InventoryCalls:
         first_password: FirstPassword,
         beside: Leading | None = None,
         receivers: tuple[str, ...] = (),
-        idle_minutes: int | None = None,
+        shop: Shop | None = None,
     ) -> None:
+        shop = shop or Shop()
         self._receivers = receivers
         self._receivers_registered = False
         self._beside = beside
@@ -99,13 +108,18 @@ class InventoryCalls:
         self._clock = seams.clock
         self._request_timeout = request_timeout
         self._places = PlaceFeed(store, seams.clock, request_timeout, logger, broken)
+        currency = ShopCurrency(shop, self._origin)
+        recorder = CurrencyRecorder(
+            currency, store, seams.clock, request_timeout, logger
+        )
         self._duties = Duties(
             store,
             seams,
             request_timeout,
             logger,
             broken,
-            before=(self._operator.make, self._keep_receivers),
+            before=(self._operator.make, self._keep_receivers, self._await_upgrade),
+            after=(recorder.record,),
         )
         self._items = ItemCalls(store, seams, request_timeout, logger, broken)
         people, own = StaffCalls(), OwnAccount()
@@ -126,6 +140,7 @@ class InventoryCalls:
                 **people.internal,
                 **own.internal,
                 "login": lambda asked: self._logins.login(asked),
+                "get_origin": self._get_origin,
                 "take": self._take,
                 "take_back": self._take_back,
                 "place_events": self._place_events,
@@ -138,7 +153,7 @@ class InventoryCalls:
                 "conservation": self._conservation,
                 "reset_operator_password": self._reset_operator_password,
             },
-            idle_minutes=idle_minutes,
+            idle_minutes=shop.idle_minutes,
         )
         self._items.answering = people.answering = own.answering = self._answering
         self._logins = own.logins = Logins(self._answering, passwords, None, logger)
@@ -182,6 +197,30 @@ class InventoryCalls:
 
     async def _reset_operator_password(self, _: Asked) -> object:
         return {"password": await self._operator.renew()}
+
+    # --- The version that created the shop -------------------------------------------
+
+    async def _await_upgrade(self) -> None:
+        """Let a new group reach the newest version before its first command.
+
+        The version at that command tells new shops from upgraded ones. A group whose
+        members all run this release reaches it within a tick.
+        """
+        store, clock = self._answering.store, self._clock
+        deadline = clock.seconds() + self._request_timeout
+        if await self._answering.until(deadline, store.read(group_id), FORMING.refused):
+            return
+        deadline = clock.seconds() + UPGRADE_WAIT_SECONDS
+        while store.version < versions.NEWEST and clock.seconds() < deadline:
+            await pause(clock, UPGRADE_POLL_SECONDS)
+
+    async def _origin(self, deadline: float) -> int:
+        # It never changes, so any replica that has it is right.
+        reading = self._answering.store.read(first_version, stale=True)
+        return await self._answering.until(deadline, reading, FORMING.refused)
+
+    async def _get_origin(self, asked: Asked) -> object:
+        return {"version": await self._origin(asked.deadline)}
 
     # --- Stock -----------------------------------------------------------------------
 

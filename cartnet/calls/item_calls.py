@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from cartnet import versions
 from cartnet.calls.feed import Feed
+from cartnet.calls.guarded import Guarded
 from cartnet.errors import Refused
 from cartnet.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replica.ports import Watching
@@ -53,6 +54,7 @@ class ItemCalls:
         logger: Logger,
         broken: Callable[[Failure], None],
     ) -> None:
+        self._logger = logger
         # For everybody, and for the staff, which sees hidden items, too.
         self._feeds = {
             each: Feed(store, seams.clock, request_timeout, logger, broken, hidden=each)
@@ -88,7 +90,20 @@ class ItemCalls:
     async def _watch_inventory(self, asked: Asked) -> object:
         from_revision = asked.args.from_revision
         feed = self._feeds[await self._sees_hidden(asked)]
-        return Watching(lambda sink: feed.subscribe(from_revision, sink))
+        if not asked.args.all or asked.caller.trusted:
+            return Watching(lambda sink: feed.subscribe(from_revision, sink))
+
+        async def confirm() -> None:
+            # This replica may be a follower by now. It learns that a token was removed
+            # before it learns of any later change to an item.
+            await self.answering.store.read(self._check_right(asked), stale=True)
+
+        clock = self.answering.seams.clock
+        return Watching(
+            lambda sink: Guarded(
+                sink, feed.subscribe(from_revision, sink), confirm, clock, self._logger
+            )
+        )
 
     async def _sees_hidden(self, asked: Asked) -> bool:
         """Say whether hidden items are asked for, by somebody who may see them."""
@@ -98,14 +113,20 @@ class ItemCalls:
 
     async def _confirm(self, asked: Asked) -> None:
         """See that who asks may change the catalogue."""
+        await self.answering.read_now(asked, self._check_right(asked))
+
+    def _check_right(self, asked: Asked) -> Callable[[Tables], None]:
+        """Make a query that raises unless the caller has the catalogue right."""
         session, now = self.answering.session(asked), self.answering.store.now()
-        found = await self.answering.read_now(
-            asked, lambda tables: staff.find(tables, session, time_at(tables, now))
-        )
-        if found is None:
-            accounts.UNAUTHENTICATED.raise_()
-        if "catalogue" not in found.rights:
-            staff.FORBIDDEN.raise_()
+
+        def query(tables: Tables) -> None:
+            found = staff.find(tables, session, time_at(tables, now))
+            if found is None:
+                accounts.UNAUTHENTICATED.raise_()
+            if "catalogue" not in found.rights:
+                staff.FORBIDDEN.raise_()
+
+        return query
 
     async def _find_item(self, asked: Asked) -> object:
         item = asked.args.item

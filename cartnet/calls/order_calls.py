@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import hmac
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet import versions
 from cartnet.checkout.coordinator import DeposedError
@@ -13,6 +15,7 @@ from cartnet.shop import finding, orders
 from cartnet.shop.answers import Order, ReturnBegun
 from cartnet.shop.fulfilment import UNKNOWN
 from cartnet.shop.group import group_id
+from cartnet.shop.order_views import for_customer
 from cartnet.wire.definitions import writes_via
 
 if TYPE_CHECKING:
@@ -41,6 +44,7 @@ class OrderCalls:
             "cancel_order": self._handle,
         }
         self.internal: Mapping[str, Method] = {
+            "view_order": self._view_order,
             "find_orders": self._find_orders,
             "list_events": self._list_events,
             **dict.fromkeys(writes_via("order"), self._handle),
@@ -57,30 +61,54 @@ class OrderCalls:
 
     async def _list_orders(self, asked: Asked) -> object:
         user, args = self.answering.user(asked), asked.args
-        return await self.answering.shown(
-            asked,
-            lambda tables: orders.listing(
-                tables, user(tables), args.limit, args.before
-            ),
-        )
+
+        def query(tables: Tables) -> Orders:
+            page = orders.listing(tables, user(tables), args.limit, args.before)
+            return replace(page, orders=tuple(map(for_customer, page.orders)))
+
+        return await self.answering.shown(asked, query)
 
     async def _get_order(self, asked: Asked) -> object:
         user, order = self._user(asked), asked.args.order
 
         def query(tables: Tables) -> Order:
-            found = orders.find(tables, user(tables), order)
+            customer = user(tables)
+            found = orders.find(tables, customer, order)
             if found is None:
                 raise Refused("not_found", "There is no such order of yours.")
-            return found
+            return found if customer is None else for_customer(found)
 
         return await self.answering.shown(asked, query)
 
+    async def _view_order(self, asked: Asked) -> object:
+        """Show an order to whoever has its private link."""
+        found = await self.answering.read_now(
+            asked, lambda tables: orders.find(tables, None, asked.args.order)
+        )
+        if found is None or not hmac.compare_digest(
+            found.access_key or "", asked.args.access_key
+        ):
+            UNKNOWN.raise_()
+        return for_customer(found)
+
     async def _handle(self, asked: Asked) -> object:
+        has_internal_note = getattr(asked.args, "internal_note", None) is not None
+        if has_internal_note and self.answering.store.version < versions.V7:
+            raise Refused(
+                "unavailable",
+                "this shard is still being upgraded: leave out the internal note until"
+                " that is done",
+            )
+        order = await self._change(asked)
+        return order if asked.args.by else for_customer(order)
+
+    async def _change(self, asked: Asked) -> Order:
         """Do something to an order; once its stock is back, if it is to go back."""
         session = None if asked.args.by else self.answering.session(asked)
         command = self.answering.command(asked, session)
         answer = await self.answering.propose(command, asked.deadline)
         if not isinstance(answer, ReturnBegun):
+            assert isinstance(answer, Order)
             return answer
         settled = self._coordinator.settle(answer)
         try:

@@ -12,6 +12,8 @@ from cartnet.calls.order_feed import OrderFeed, Subscription
 from cartnet.errors import Refused
 from cartnet.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replica.ports import Watching
+from cartnet.shop import order_views
+from cartnet.shop.answers import Order
 from cartnet.shop.finding import Mark
 from cartnet.shop.fulfilment import UNKNOWN
 from cartnet.wire.definitions import CALLS
@@ -25,7 +27,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.calls.asked import Asked
-    from cartnet.calls.rights import Rights
+    from cartnet.calls.rights import Rights, Staff
     from cartnet.calls.routing import Routing
     from cartnet.calls.shard_ids import ShardIds
     from cartnet.client.port import Client
@@ -70,6 +72,7 @@ class OrderRoutes:
         self._ids = ids
         self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
             "get_order": self._get,
+            "view_order": self._view,
             "cancel_order": self._cancel,
             "find_orders": self._find,
             "watch_orders": self._watch,
@@ -89,6 +92,13 @@ class OrderRoutes:
         order = asked.args.order
         return (await self._look_up(order, asked))[1]
 
+    async def _view(self, asked: Asked) -> object:
+        """Show an order to whoever has its private link."""
+        shard = await self._shard_of(asked.args.order, asked)
+        return await shard.call(
+            "view_order", asked.request.args, resend=True, deadline=asked.deadline
+        )
+
     async def _cancel(self, asked: Asked) -> object:
         concerned = self._rights.concern(asked.request.session)
         if concerned or await self._is_staffs(asked):
@@ -98,9 +108,12 @@ class OrderRoutes:
 
     async def pass_on(self, asked: Asked) -> object:
         """Have an order's shard do what somebody of the staff asks for."""
-        by = await self._confirm(asked)
+        staff = await self._confirm(asked)
         shard, _ = await self._look_up(asked.args.order, asked)
-        return await self._routing.vouch(asked, shard, by)
+        answer = await self._routing.vouch(asked, shard, staff.user)
+        if "orders" in staff.rights:
+            return answer
+        return order_views.for_payments(msgspec.json.decode(answer, type=Order))
 
     async def _is_staffs(self, asked: Asked) -> bool:
         """Whether a shopper has the right as well."""
@@ -112,22 +125,26 @@ class OrderRoutes:
             raise
         return True
 
-    async def _confirm(self, asked: Asked) -> str:
+    async def _confirm(self, asked: Asked) -> Staff:
         right = CALLS[asked.request.call].right
         assert right is not None, "staff needs one for each of these"
-        return await self._rights.confirm(asked.request.session, right, asked.deadline)
+        return await self._rights.require(asked.request.session, right, asked.deadline)
 
     async def _look_up(self, order: str, asked: Asked) -> tuple[Client, msgspec.Raw]:
         """Return an order, and the shard that has it."""
+        shard = await self._shard_of(order, asked)
+        found = await shard.call(
+            "get_order", {"order": order}, resend=True, deadline=asked.deadline
+        )
+        return shard, found
+
+    async def _shard_of(self, order: str, asked: Asked) -> Client:
         group_id = order.rpartition("-")[0]
         known = has_form(group_id, GroupId)
         shard = await self._ids.find(group_id, asked.deadline) if known else None
         if shard is None:
             raise UNKNOWN.refused()
-        found = await shard.call(
-            "get_order", {"order": order}, resend=True, deadline=asked.deadline
-        )
-        return shard, found
+        return shard
 
     # --- All shards' -----------------------------------------------------------------
 

@@ -94,7 +94,13 @@ class Rights:
         return _STAFF.decode(answer).rights
 
     async def confirm(self, session: str | None, right: Right, deadline: float) -> str:
-        """Return who it is that has a right.
+        """Return the name of the caller, who must have a right: see :meth:`require`."""
+        return (await self.require(session, right, deadline)).user
+
+    async def require(
+        self, session: str | None, right: Right, deadline: float
+    ) -> Staff:
+        """Return the caller, who must have a right.
 
         :raises Refused: as :meth:`find`; ``forbidden`` where they do not have it,
             shoppers above all.
@@ -104,4 +110,4 @@ class Rights:
             raise Refused("forbidden", "this is for the operator")
         if right not in staff.rights:
             FORBIDDEN.raise_()
-        return staff.user
+        return staff

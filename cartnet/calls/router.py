@@ -13,6 +13,7 @@ from cartnet.calls.account_routes import AccountRoutes
 from cartnet.calls.asked import Asked, Method
 from cartnet.calls.audit import Audit
 from cartnet.calls.catalogue_routes import CatalogueRoutes
+from cartnet.calls.currency import ShopCurrency, ask_origin
 from cartnet.calls.order_feed import OrderFeed
 from cartnet.calls.order_routes import OrderRoutes
 from cartnet.calls.pricing import priced
@@ -79,10 +80,11 @@ class Router:
         self._clock = seams.clock
         self._request_timeout = request_timeout
         self._routing = routing = Routing(topology, groups, seams, shard_check)
+        self._currency = ShopCurrency(self._shop, ask_origin(routing.inventory))
         rights = Rights(routing.inventory, routing.shards)
         ids = ShardIds(routing.shards, shard_check)
         self._feed = OrderFeed(routing.inventory, ids, seams.clock, request_timeout)
-        self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock)
+        self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock, logger)
         accounts = AccountRoutes(routing, rights, self._shop, seams.clock, located)
         orders = OrderRoutes(routing, ids, rights, self._feed, seams.clock, logger)
         staff = StaffRoutes(routing, rights, accounts, seams)
@@ -180,4 +182,5 @@ class Router:
         return failure
 
     async def _get_shop(self, asked: Asked) -> object:
-        return info_of(self._shop, self._mail)
+        currency = await self._currency.get(asked.deadline)
+        return info_of(self._shop, currency, self._mail)

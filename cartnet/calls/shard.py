@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from base64 import urlsafe_b64encode
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -13,6 +14,7 @@ from cartnet.calls.account_calls import AccountCalls, MailLink
 from cartnet.calls.answering import Answering
 from cartnet.calls.asked import Asked
 from cartnet.calls.cart_feed import CartFeed
+from cartnet.calls.currency import CurrencyRecorder, ShopCurrency, ask_origin
 from cartnet.calls.duties import Duties
 from cartnet.calls.event_reports import EventReports
 from cartnet.calls.logins import Logins
@@ -39,6 +41,7 @@ from cartnet.shop.commands import (
     SetQuantity,
 )
 from cartnet.shop.group import FORMING, group_id, time_at
+from cartnet.shop.order_views import for_customer
 from cartnet.shop.shard import remembered
 
 if TYPE_CHECKING:
@@ -60,6 +63,8 @@ if TYPE_CHECKING:
 
 ANY_ITEM: Final = "A"
 """What the inventory is asked for to see that its leader answers; it need not exist."""
+
+ACCESS_KEY_BYTES: Final = 18
 
 
 class ShardCalls:
@@ -104,7 +109,11 @@ class ShardCalls:
         )
         handling = OrderCalls(self._coordinator)
         people = AccountCalls(seams, shop, mail_link)
-        self._duties = Duties(store, seams, request_timeout, logger, broken)
+        self._currency = ShopCurrency(shop, ask_origin(inventory))
+        recorder = CurrencyRecorder(self._currency, store, seams.clock, request_timeout)
+        self._duties = Duties(
+            store, seams, request_timeout, logger, broken, after=(recorder.record,)
+        )
         # Methods are looked up by name when a request comes, so they may refer to
         # what is made below.
         self._answering = Answering(
@@ -318,6 +327,15 @@ class ShardCalls:
             contact=None if who is None else contacts.stored(who),
             found_by=None if who is None else contacts.found_by(who),
         )
+        if self._store.version >= versions.V7:
+            currency = await self._currency.get(asked.deadline)
+            drawn = self._seams.token_bytes(ACCESS_KEY_BYTES)
+            command = replace(
+                command,
+                access_key=urlsafe_b64encode(drawn).decode(),
+                currency=currency.code,
+                decimals=currency.decimals,
+            )
         answer: Answer | Outcome | None = None
         decides = self._store.settles or self._coordinator.decides
         refused = self._not_taken(asked) or await self._holds_too_much(asked)
@@ -339,7 +357,7 @@ class ShardCalls:
             answer.raise_()
         if not isinstance(answer, Order):
             raise _undecided()
-        return answer
+        return for_customer(answer)
 
     def _not_taken(self, asked: Asked) -> Refused | None:
         """Return why the shop takes no checkout like that now, if it does not."""

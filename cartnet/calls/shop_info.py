@@ -8,16 +8,17 @@ from cartnet.topology.shop import tax_text
 from cartnet.wire.answers import ShopInfo, ShopPage
 
 if TYPE_CHECKING:
+    from cartnet.topology.currency import Currency
     from cartnet.topology.shop import Shop
 
 
-def info_of(shop: Shop, mail: bool) -> ShopInfo:
+def info_of(shop: Shop, currency: Currency, mail: bool) -> ShopInfo:
     """Return what is told of a shop; ``mail`` says whether it mails links."""
     terms = shop.terms
     return ShopInfo(
         shop.name,
-        shop.currency,
-        shop.decimals,
+        currency.code,
+        currency.decimals,
         shop.timezone,
         shop.address,
         shop.ask,
@@ -30,4 +31,5 @@ def info_of(shop: Shop, mail: bool) -> ShopInfo:
         terms.shipping_free_from,
         None if terms.tax is None else tax_text(terms.tax),
         mail,
+        terms.payment_seconds // 60 or None,
     )

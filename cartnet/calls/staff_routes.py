@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.calls.tokens import TOKEN_BYTES, hashed
+from cartnet.errors import Refused
 from cartnet.wire.definitions import CALLS
 from cartnet.wire.usernames import canonical_username
 
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from cartnet.calls.asked import Asked
     from cartnet.calls.rights import Rights
     from cartnet.calls.routing import Routing
+    from cartnet.client.port import Client
     from cartnet.seams import Seams
 
 
@@ -48,13 +50,16 @@ class StaffRoutes:
         """Give rights to a shopper; take them away from whatever name has them."""
         group, args = self._routing.operators_group(asked.request), asked.args
         named = {"user": args.user, "rights": args.rights}
-        if args.rights:
-            _, found = await self._accounts.look_up(args.user, asked.deadline)
-            named |= {"user": found.user, "created_at": found.created_at}
-        else:
+        if not args.rights:
             with suppress(ValueError):
                 named["user"] = canonical_username(args.user)
-        return await self._routing.forward(asked, group, named, write=True)
+            return await self._routing.forward(asked, group, named, write=True)
+        shard, found = await self._accounts.look_up(args.user, asked.deadline)
+        named |= {"user": found.user, "created_at": found.created_at}
+        answer = await self._routing.forward(asked, group, named, write=True)
+        # After the grant, staff with fewer rights cannot create another link.
+        await _revoke_resets(shard, found.user, asked.deadline)
+        return answer
 
     async def pass_on(self, asked: Asked) -> object:
         """Ask for whoever has the right: the inventory takes a balancer's word."""
@@ -79,3 +84,19 @@ class StaffRoutes:
         args = {**msgspec.to_builtins(asked.args), "token": hashed(token)}
         await self._routing.forward(asked, group, args, write=True)
         return {"name": asked.args.name, "token": token, "rights": asked.args.rights}
+
+
+async def _revoke_resets(shard: Client, username: str, deadline: float) -> None:
+    """Invalidate the password reset links of an account that has gained rights."""
+    try:
+        await shard.call(
+            "revoke_resets", {"username": username}, resend=True, deadline=deadline
+        )
+    except Refused as refused:
+        if refused.code == "bad_request":
+            return  # The shard runs an older release.
+        raise Refused(
+            "timeout",
+            "the rights are granted, but the account's password reset links may still"
+            " work: repeat the call",
+        ) from refused

@@ -91,7 +91,7 @@ class Api:
             self._serve(route.method, f"{PREFIX}{route.path}", self._answering(route))
         sheet = OrderSheet(calls, seams.clock, logger)
         self._serve("GET", f"{PREFIX}/orders.csv", sheet.send)
-        catalogue = CatalogueFile(calls, seams, shop)
+        catalogue = CatalogueFile(calls, seams)
         self._serve("POST", uploads.CATALOGUE, catalogue.take)
         self._serve("GET", f"{uploads.CATALOGUE}.csv", catalogue.give)
         pictured = Pictures(calls, seams, pictures)

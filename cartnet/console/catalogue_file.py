@@ -22,6 +22,7 @@ from cartnet.sheets.reading import Wishes
 from cartnet.sheets.refusal import Unreadable
 from cartnet.sheets.writing import DECIMALS, SEPARATORS, rows_of
 from cartnet.shop.answers import DescribedItem, DescribedItems, Imported, Staged
+from cartnet.wire.answers import ShopInfo
 from cartnet.wire.shown import shown
 
 if TYPE_CHECKING:
@@ -32,7 +33,6 @@ if TYPE_CHECKING:
 
     from cartnet.console.requests import Calls
     from cartnet.seams import Seams
-    from cartnet.topology.shop import Shop
 
 T = TypeVar("T")
 
@@ -45,11 +45,9 @@ _LAST: Final = "\U0010ffff"
 class CatalogueFile:
     """Reads and writes the catalogue as a file, for staff."""
 
-    def __init__(self, calls: Calls, seams: Seams, shop: Shop) -> None:
+    def __init__(self, calls: Calls, seams: Seams) -> None:
         self._calls = calls
         self._seams = seams
-        self._decimals = shop.decimals
-        self._currency = shop.currency
 
     async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Answer what comes of a file, which counts as a whole or not at all."""
@@ -59,6 +57,7 @@ class CatalogueFile:
         name = query.get("name") or "the file"
         check, replace = (_flag(query, each) for each in ("check", "replace"))
         known = await self._items(request)
+        shop = await self._shop(request)
         assert request.content is not None, "it has arrived"
         try:
             wanted: Plan = await self._seams.in_thread(
@@ -66,8 +65,8 @@ class CatalogueFile:
                 request.content.read(),
                 wishes,
                 known,
-                self._decimals,
-                self._currency,
+                shop.decimals,
+                shop.currency,
             )
         except Unreadable as refused:
             raise Refused("bad_request", f"{name}: {refused}") from None
@@ -106,14 +105,18 @@ class CatalogueFile:
         separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
         decimal = _one_of("decimal", query.get("decimal", "."), DECIMALS)
         items = await self._items(request)
+        shop = await self._shop(request)
         data: bytes = await self._seams.in_thread(
-            rows_of, items, self._decimals, separator, decimal
+            rows_of, items, shop.decimals, separator, decimal
         )
         headers = {
             "Content-Type": "text/csv; charset=utf-8",
             "Content-Disposition": 'attachment; filename="catalogue.csv"',
         }
         return respond(request, data, headers=headers)
+
+    async def _shop(self, request: HttpRequest) -> ShopInfo:
+        return await self._ask(request, "get_shop", {}, ShopInfo)
 
     async def _items(self, request: HttpRequest) -> list[DescribedItem]:
         """Return all items; that is for the staff alone."""

@@ -17,13 +17,13 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.answers import Contact
 from cartnet.shop.leaving import is_guest
-from cartnet.topology.shop import written
+from cartnet.topology.currency import Currency, written
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
     from zoneinfo import ZoneInfo
 
-    from cartnet.shop.answers import Order, Paid, ShownLine
+    from cartnet.shop.answers import Order, ShownLine
 
 BYTE_ORDER_MARK: Final = "\ufeff"
 COLUMNS: Final = (
@@ -46,8 +46,8 @@ class Form:
     :ivar separator: between cells: a comma, a semicolon or a tab.
     :ivar decimal: a point or a comma.
     :ivar timezone: in which an order has its day.
-    :ivar decimals: of an amount.
-    :ivar currency: that of all amounts, or None.
+    :ivar decimals: of the amounts of an order that does not state its own.
+    :ivar currency: of such an order, or None.
     """
 
     separator: str
@@ -70,6 +70,14 @@ class Form:
         placed = datetime.fromtimestamp(order.placed_at or 0, self.timezone)
         contact = order.contact or Contact()
         void = order.status == "cancelled" or order.delivery == "returned"
+        currency = order.currency_or(Currency(self.currency, self.decimals))
+        paid = order.payment
+
+        def money(amount: int | None) -> str:
+            if amount is None:
+                return ""
+            return written(amount, currency.decimals, self.decimal)
+
         return (
             "" if order.number is None else str(order.number),
             f"{placed:%Y-%m-%d}",
@@ -83,22 +91,16 @@ class Form:
             kept_text(contact.phone),
             kept_text(contact.note),
             kept_text("; ".join(_counted(line) for line in order.lines)),
-            self._money(order.shipping),
-            self._money(order.tax),
-            self._money(order.total),
+            money(order.shipping),
+            money(order.tax),
+            money(order.total),
             kept_text(order.tracking),
-            *(self._paid(order.payment) if order.payment else ("", "", "")),
-            self._money(0 if void else order.total),
-            self.currency or "",
+            money(paid.amount if paid else None),
+            kept_text(paid.reference if paid else None),
+            (paid.refund if paid else None) or "",
+            money(0 if void else order.total),
+            currency.code or "",
         )
-
-    def _paid(self, paid: Paid) -> tuple[str, ...]:
-        return self._money(paid.amount), kept_text(paid.reference), paid.refund or ""
-
-    def _money(self, amount: int | None) -> str:
-        if amount is None:
-            return ""
-        return written(amount, self.decimals, self.decimal)
 
 
 def _counted(line: ShownLine) -> str:

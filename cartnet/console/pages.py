@@ -127,7 +127,9 @@ class Pages:
 def _named(page: bytes, shop: Shop) -> bytes:
     """Put into a page what its scripts need before they can ask for anything."""
     name = escape(shop.name)
-    about = f'data-shop="{name}" data-decimals="{shop.decimals}"'
+    about = f'data-shop="{name}"'
+    if shop.decimals is not None:  # Otherwise the scripts ask for them.
+        about += f' data-decimals="{shop.decimals}"'
     if shop.currency is not None:
         about += f' data-currency="{shop.currency}"'
     page = page.replace(b"<html ", f"<html {about} ".encode(), 1)

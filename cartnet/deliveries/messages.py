@@ -8,6 +8,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo
 
+from cartnet.topology.currency import Currency, decimals_before_v7
+
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
@@ -55,7 +57,7 @@ def to_shopper(shop: Shop, order: Order) -> Message | None:
             opening = [
                 "Thank you for your order. Everything in it is kept for you until"
                 f" {until}.",
-                f"Please pay {shop.money(order.total or 0)} and name {name}:"
+                f"Please pay {_money(shop, order, order.total or 0)} and name {name}:"
                 f" {shown(shop.payment_text)}",
             ]
         case ("placed" | "paid", "placed"):
@@ -70,6 +72,8 @@ def to_shopper(shop: Shop, order: Order) -> Message | None:
             subject, opening = f"Your {name} is on its way", ["It has been sent."]
             if order.tracking:
                 opening = [f"This number follows it: {shown(order.tracking)}"]
+            if order.changes and (note := order.changes[-1].note):
+                opening.append(shown(note))
         case ("cancelled", _):
             subject, opening = (
                 f"Your {name} is cancelled",
@@ -96,7 +100,7 @@ def _why(order: Order) -> Iterator[str]:
 def _owed(shop: Shop, order: Order) -> Iterator[str]:
     """Say that what was paid for an order will be paid back, if anything was."""
     if order.payment is not None:
-        yield f"The shop pays you {shop.money(order.payment.amount)} back."
+        yield f"The shop pays you {_money(shop, order, order.payment.amount)} back."
 
 
 def to_owner(shop: Shop, owner: str, order: Order) -> Message | None:
@@ -140,25 +144,35 @@ def new_password(shop: Shop, to: str, username: str, link: str, at: int) -> Mess
 
 def _about(shop: Shop, order: Order, page: str = "") -> Iterator[str]:
     yield f"Order {_name(order)} of {_date(shop, order.placed_at or 0)}"
-    rows = [_line(shop, line) for line in order.lines]
+    rows = [_line(shop, order, line) for line in order.lines]
     if order.shipping is not None:
-        rows.append(("Shipping", shop.money(order.shipping)))
-    rows.append(("Total", shop.money(order.total or 0)))
+        rows.append(("Shipping", _money(shop, order, order.shipping)))
+    rows.append(("Total", _money(shop, order, order.total or 0)))
     if order.tax is not None:
-        rows.append(("Tax in it", shop.money(order.tax)))
+        rows.append(("Tax in it", _money(shop, order, order.tax)))
     width = max(len(amount) for _, amount in rows)
     yield "\n".join(f"{amount:>{width}}  {what}" for what, amount in rows)
     if shop.url is not None:
-        yield f"{shop.url.rstrip('/')}/{page}#/orders/{order.id}"
+        link = f"{shop.url.rstrip('/')}/{page}#/orders/{order.id}"
+        yield link if page or not order.access_key else f"{link}?key={order.access_key}"
 
 
-def _line(shop: Shop, line: ShownLine) -> tuple[str, str]:
+def _line(shop: Shop, order: Order, line: ShownLine) -> tuple[str, str]:
     what = f"{line.quantity} x {shown(line.name or line.item)}"
-    return what, shop.money(line.quantity * (line.price or 0))
+    return what, _money(shop, order, line.quantity * (line.price or 0))
+
+
+def _money(shop: Shop, order: Order, amount: int) -> str:
+    # Only orders of a shop that an older release created can lack a currency.
+    decimals = shop.decimals
+    if decimals is None:
+        decimals = decimals_before_v7(shop.currency)
+    return order.currency_or(Currency(shop.currency, decimals)).format(amount)
 
 
 def _date(shop: Shop, at: int) -> str:
-    return f"{datetime.fromtimestamp(at, ZoneInfo(shop.timezone)):%Y-%m-%d %H:%M}"
+    local = datetime.fromtimestamp(at, ZoneInfo(shop.timezone))
+    return f"{local:%Y-%m-%d %H:%M} ({shop.timezone})"
 
 
 def _name(order: Order) -> str:

@@ -11,7 +11,10 @@ import contextlib
 import io
 import json
 import sys
-from typing import NoReturn, TextIO
+from typing import TYPE_CHECKING, NoReturn, TextIO
+
+if TYPE_CHECKING:
+    from twisted.logger import Logger
 
 
 def escape_unencodable_output() -> None:
@@ -34,6 +37,12 @@ def _escape(error: UnicodeError) -> tuple[str | bytes, int]:
 def say(line: str) -> None:
     """Write a line to standard output."""
     _write(sys.__stdout__, line)
+
+
+def warn(logger: Logger, line: str) -> None:
+    """Write a warning both to a log and to standard output."""
+    logger.warn("{line}", line=line)
+    say(f"warning  {line}")
 
 
 def complain(line: str) -> None:

@@ -38,7 +38,9 @@ from cartnet.shop.commands import (
     NoteAhead,
     OpenGuest,
     OpenSession,
+    RecordCurrency,
     RemoveFromCart,
+    RevokeResets,
     SetPassword,
     SetQuantity,
 )
@@ -118,12 +120,16 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             | CloseSession()
         ):
             _lock_account(cursor, _OF_SESSION, command.session)
+        case CreateAccount():
+            _lock_account(cursor, "username = ?", command.username)
+            if command.guest_session is not None:
+                _lock_account(cursor, _OF_SESSION, command.guest_session)
         case (
             OpenSession()
-            | CreateAccount()
             | OpenGuest()
             | SetPassword()
             | AllowReset()
+            | RevokeResets()
             | ChangeAccount()
             | EndSessions()
             | DeleteAccount()
@@ -161,6 +167,8 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             )
         case KeepReceivers():
             cursor.execute("SELECT name FROM receivers ORDER BY name FOR UPDATE")
+        case RecordCurrency():
+            cursor.execute("SELECT id FROM recorded_currency FOR UPDATE")
         case Found() | NoteAhead():
             pass  # The group's own row is locked before it is read.
         case FinishCheckout() | FinishReturn() | Take() | TakeBack() | PlaceEvents():

@@ -11,7 +11,7 @@ from typing import Final, Literal
 
 from cartnet.limits import PRICE_MAX
 from cartnet.sheets.text import quoted
-from cartnet.topology.shop import written
+from cartnet.topology.currency import written
 
 Whole = Literal["whole", "cents"]
 """What a whole number is in a column of prices: 50 is 50.00, or 0.50."""

@@ -20,7 +20,8 @@ from cartnet.sheets.report import Notice, Outcome, Report, abbreviate
 from cartnet.shop.answers import DescribedItem, Imported
 from cartnet.shop.catalogue import INITIAL_ITEMS
 from cartnet.shop.inventory_commands import StagedItem
-from cartnet.topology.shop import rate_of, written
+from cartnet.topology.currency import written
+from cartnet.topology.shop import rate_of
 
 _FIELDS: Final = tuple(name for name in StagedItem.__struct_fields__ if name != "item")
 _SIGNS: Final = b'",[]{}'

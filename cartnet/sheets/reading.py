@@ -27,7 +27,7 @@ from cartnet.sheets.text import printable, quoted
 from cartnet.sheets.values import Values, Wrong
 from cartnet.sheets.visibility import Visibility
 from cartnet.shop.inventory_commands import StagedItem
-from cartnet.topology.shop import written
+from cartnet.topology.currency import written
 
 _NET: Final = re.compile(r"\b(excl|netto|ht|net|bez dph)\b")
 """In the names of columns whose prices lack the tax."""

@@ -10,7 +10,7 @@ from typing import Final
 from cartnet.sheets.names import FIELDS
 from cartnet.sheets.text import kept
 from cartnet.shop.answers import DescribedItem
-from cartnet.topology.shop import written
+from cartnet.topology.currency import written
 
 SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")

@@ -22,6 +22,9 @@ Read in this order::
     orders.py        begun, then placed or forgotten
     fulfilment.py    paid, packed, shipped, cancelled
     order_events.py  each of which is a numbered event
+    order_views.py   the parts of an order that each audience may see
+    adoption.py      moves a guest's orders to the account that the guest creates
+    currency.py      the currency that a group has recorded
     contacts.py      who gets an order
     finding.py       searches among orders
     checkouts.py     what shards and the inventory tell each other

@@ -14,6 +14,7 @@ from cartnet.errors import Code, Refused
 from cartnet.shop import state
 from cartnet.shop.commands import Lapsed, OutOfStock, PriceChanged, Taken
 from cartnet.shop.inventory_commands import TakeLine
+from cartnet.topology.currency import Currency
 
 
 class Refusal(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -177,18 +178,21 @@ class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
     note: str | None = None
 
 
-class Change(msgspec.Struct, frozen=True):
+class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     """What has become of an order.
 
     :ivar what: the delivery or status that it came to, ``paid``, ``refunded``, or
         ``settled`` where an order was paid that did not wait for it.
     :ivar by: who did it; null where it was time alone.
+    :ivar note: text that the customer sees.
+    :ivar internal_note: text that only staff see.
     """
 
     at: int
     by: str | None
     what: str
     note: str | None
+    internal_note: str | None = None
 
 
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -211,6 +215,10 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar pay_by: until when an ``unpaid`` one has its stock.
     :ivar shipping: its part of the total.
     :ivar tax: the share of the total that is tax.
+    :ivar currency: the ISO 4217 code of its amounts, if the shop had one.
+    :ivar decimals: of its amounts. Null while the shop is being upgraded to release
+        0.6.0; the shop's currency and decimals apply then.
+    :ivar access_key: the secret of its private link, for ``view_order``.
     """
 
     id: str
@@ -229,6 +237,15 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     tax: int | None = None
     pay_by: int | None = None
     payment: Paid | None = None
+    currency: str | None = None
+    decimals: int | None = None
+    access_key: str | None = None
+
+    def currency_or(self, default: Currency) -> Currency:
+        """Return the currency of its amounts, or ``default`` if it states none."""
+        if self.decimals is None:
+            return default
+        return Currency(self.currency, self.decimals)
 
 
 class Orders(msgspec.Struct, frozen=True):

@@ -68,6 +68,15 @@ class NoteAhead(Command, frozen=True, tag="note_ahead"):
     by: int
 
 
+class RecordCurrency(Command, frozen=True, tag="record_currency"):
+    """Record the currency that the leader is configured with."""
+
+    since = versions.V7
+
+    code: str | None
+    decimals: int
+
+
 # --- The directory (group lb) --------------------------------------------------------
 
 
@@ -92,6 +101,8 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
 
     :ivar skeleton: what all names have that look like this one; null where it is the
         name itself.
+    :ivar guest_session: the session of a guest whose orders move to the new account;
+        since version 7.
     """
 
     username: str
@@ -99,6 +110,7 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
     key: str | None
     email: str | None = None
     skeleton: str | None = None
+    guest_session: str | None = None
 
 
 class OpenGuest(Command, frozen=True, tag="open_guest"):
@@ -135,6 +147,14 @@ class AllowReset(Command, frozen=True, tag="allow_reset"):
 
     username: str
     token: str
+
+
+class RevokeResets(Command, frozen=True, tag="revoke_resets"):
+    """Invalidate all password reset links of an account."""
+
+    since = versions.V7
+
+    username: str
 
 
 class ChangeAccount(Command, frozen=True, tag="change_account"):
@@ -263,6 +283,8 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
         key does not cover it: a call may be repeated by who does not know it.
     :ivar contact: the JSON of who gets it. What is remembered with the key is a hash.
     :ivar found_by: what of that is searched for, folded: Pythons differ in how.
+    :ivar access_key: the random secret of the order's private link; since version 7,
+        like ``currency`` and ``decimals``.
     """
 
     call = "checkout"
@@ -272,6 +294,9 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     cart_version: int | None = None
     contact: str | None = None
     found_by: str | None = None
+    access_key: str | None = None
+    currency: str | None = None
+    decimals: int | None = None
 
     @override
     def arguments(self) -> list[Any]:
@@ -362,7 +387,21 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
 # it is the order's shopper, whose ``session`` it has.
 
 
-class MarkOrder(KeyedCommand, frozen=True, tag="mark_order"):
+class NotedCommand(KeyedCommand, frozen=True):
+    """A change to an order that may have an ``internal_note``, since version 7.
+
+    The customer sees ``note``. Only staff see ``internal_note``.
+    """
+
+    @override
+    def arguments(self) -> list[Any]:
+        # Keys from before version 7 were stored without this argument.
+        internal_note = getattr(self, "internal_note", None)
+        arguments = super().arguments()
+        return arguments if internal_note is None else [*arguments, internal_note]
+
+
+class MarkOrder(NotedCommand, frozen=True, tag="mark_order"):
     """Say how far an order is on its way; null leaves its tracking as it is."""
 
     since = versions.HANDLED
@@ -374,6 +413,7 @@ class MarkOrder(KeyedCommand, frozen=True, tag="mark_order"):
     tracking: str | None = None
     note: str | None = None
     by: str | None = None
+    internal_note: str | None = None
 
 
 class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
@@ -403,7 +443,7 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     by: str | None = None
 
 
-class ConfirmRefund(KeyedCommand, frozen=True, tag="confirm_refund"):
+class ConfirmRefund(NotedCommand, frozen=True, tag="confirm_refund"):
     """What was paid for an order has been paid back."""
 
     since = versions.HANDLED
@@ -413,6 +453,7 @@ class ConfirmRefund(KeyedCommand, frozen=True, tag="confirm_refund"):
     order: str
     note: str | None = None
     by: str | None = None
+    internal_note: str | None = None
 
 
 class ExpireOrder(Command, frozen=True, tag="expire_order"):
@@ -434,10 +475,12 @@ class FinishReturn(Command, frozen=True, tag="finish_return"):
 ShardCommand = (
     Found
     | NoteAhead
+    | RecordCurrency
     | CreateAccount
     | OpenGuest
     | SetPassword
     | AllowReset
+    | RevokeResets
     | ChangeAccount
     | EndSessions
     | DeleteAccount

@@ -59,11 +59,12 @@ def mark(
     delivery = None if command.delivery == "open" else command.delivery
     tracking = order.tracking if command.tracking is None else command.tracking
     marked = replace(order, delivery=delivery, tracking=tracking or None)
-    if marked == order and command.note is None:
+    notes = command.note, command.internal_note
+    if marked == order and notes == (None, None):
         return orders.shown(tables, order)
     if order.changes >= ORDER_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
-    record(tables, now, marked, command.delivery, command.by, command.note)
+    record(tables, now, marked, command.delivery, command.by, *notes)
     return _now(tables, order)
 
 
@@ -176,7 +177,9 @@ def confirm_refund(
         return NOTHING_DUE
     if paid.due:
         tables.put(replace(paid, due=0))
-        record(tables, now, order, "refunded", user, command.note)
+        record(
+            tables, now, order, "refunded", user, command.note, command.internal_note
+        )
     return _now(tables, order)
 
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet import versions
 from cartnet.shop.answers import Refusal
 from cartnet.shop.state import Group
 
@@ -34,8 +35,17 @@ def found(tables: Tables, new_id: str) -> bool:
     group = _group(tables)
     if group.group_id is not None:
         return False
-    tables.put(replace(group, group_id=new_id))
+    first_version = group.version if group.version >= versions.V7 else 0
+    tables.put(replace(group, group_id=new_id, first_version=first_version))
     return True
+
+
+def first_version(tables: Tables) -> int:
+    """Return the version at the group's first command; 0 if that was below 7."""
+    group = _group(tables)
+    if group.group_id is None:
+        FORMING.raise_()
+    return group.first_version
 
 
 def version(tables: Tables) -> int:

@@ -17,6 +17,7 @@ from cartnet import versions
 from cartnet.shop import (
     accounts,
     catalogue,
+    currency,
     feed,
     group,
     importing,
@@ -39,6 +40,7 @@ from cartnet.shop.commands import (
     KeepSession,
     NoteAhead,
     OpenSession,
+    RecordCurrency,
     SetPassword,
     Stamped,
 )
@@ -75,6 +77,7 @@ from cartnet.shop.state import (
     OrderCounts,
     Places,
     Receiver,
+    RecordedCurrency,
     RefusedTake,
     Return,
     Session,
@@ -111,6 +114,7 @@ class InventoryMachine:
 
     kinds = (
         Group,
+        RecordedCurrency,
         Account,
         Session,
         Key,
@@ -137,6 +141,9 @@ class InventoryMachine:
         match command:
             case NoteAhead():
                 group.note_ahead(tables, command.by)
+                return Nothing()
+            case RecordCurrency():
+                currency.record(tables, command)
                 return Nothing()
             case Found():
                 if group.found(tables, command.group_id):

@@ -21,6 +21,7 @@ from cartnet.shop.commands import (
     KeyedCommand,
     NoteAhead,
     OpenSession,
+    RecordCurrency,
     SetPassword,
 )
 
@@ -345,6 +346,7 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
 InventoryCommand = (
     Found
     | NoteAhead
+    | RecordCurrency
     | OpenSession
     | SetPassword
     | EndSessions

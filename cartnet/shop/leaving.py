@@ -81,7 +81,7 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | Refusal:
     orders = tables.select(Order, _OLDEST, *some)
     for order in orders:
         nobodys = replace(order, username=GUEST, key=None, contact=None, found_by=None)
-        tables.put(nobodys)
+        tables.put(replace(nobodys, access_key=None))
     if len(orders) == ORDERS_FORGOTTEN_AT_ONCE_MAX:
         return AccountDeleted(done=False)
     forget(tables, username)

@@ -30,6 +30,7 @@ def record(
     what: str,
     by: str | None = None,
     note: str | None = None,
+    internal_note: str | None = None,
 ) -> state.OrderEvent:
     """Keep an order, which is another one by now, and number what has become of it."""
     last = tables.get(state.LastOrder, 1)
@@ -47,6 +48,7 @@ def record(
         order.status,
         order.delivery,
         order.tracking,
+        internal_note,
     )
     tables.put(replace(last, events=event.number))
     tables.add(event)
@@ -83,7 +85,7 @@ def changes(tables: Tables, order: state.Order, through: int | None) -> list[Cha
     if events is None:
         events = tables.select(state.OrderEvent, OF_ORDER, order.log_index)
     return [
-        Change(event.at, event.by, event.what, event.note)
+        Change(event.at, event.by, event.what, event.note, event.internal_note)
         for event in events
         if event.what not in BEGINNINGS and (through is None or event.number <= through)
     ]

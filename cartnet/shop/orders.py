@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from cartnet import versions
 from cartnet.errors import Refused
 from cartnet.limits import ORDERS_PAGE_BYTES_MAX, RETURNS_AT_ONCE_MAX
-from cartnet.shop import answers, contacts, group, order_events, state
+from cartnet.shop import answers, contacts, currency, group, order_events, state
 from cartnet.shop.answers import CheckoutBegun, Orders, ReturnBegun, ShownLine
 from cartnet.shop.inventory_commands import TakeLine
 
@@ -176,6 +176,8 @@ def shown(
         order.tax,
         pay_by,
         order_events.payment(tables, order, changes),
+        *currency.of_order(tables, order),
+        order.access_key,
     )
 
 
@@ -237,6 +239,9 @@ def begin(
         cart_version=command.cart_version,
         contact=command.contact,
         found_by=command.found_by,
+        access_key=command.access_key,
+        currency=command.currency,
+        decimals=command.decimals,
         lines=tuple(
             [
                 state.OrderLine(line.added_index, line.item, line.quantity)

@@ -6,13 +6,14 @@ from typing import TYPE_CHECKING, Final, assert_never
 
 from msgspec.structs import replace
 
+from cartnet import versions
 from cartnet.limits import (
     RESET_SECONDS_MAX,
     RESETS_PER_USER_MAX,
     SESSIONS_ENDED_AT_ONCE_MAX,
 )
-from cartnet.shop import accounts, leaving
-from cartnet.shop.answers import Nothing, Refusal
+from cartnet.shop import accounts, adoption, group, leaving
+from cartnet.shop.answers import AccountCreated, Nothing, Refusal
 from cartnet.shop.commands import (
     AllowReset,
     ChangeAccount,
@@ -23,6 +24,7 @@ from cartnet.shop.commands import (
     KeepSession,
     OpenGuest,
     OpenSession,
+    RevokeResets,
     SetPassword,
 )
 from cartnet.shop.state import Reset
@@ -37,6 +39,7 @@ AccountCommand = (
     | OpenGuest
     | SetPassword
     | AllowReset
+    | RevokeResets
     | ChangeAccount
     | EndSessions
     | DeleteAccount
@@ -54,7 +57,10 @@ def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
     """Do what concerns an account, and neither its cart nor an order."""
     match command:
         case CreateAccount():
-            return accounts.create_account(tables, now, command)
+            created = accounts.create_account(tables, now, command)
+            if isinstance(created, AccountCreated) and command.guest_session:
+                adoption.adopt(tables, now, command.guest_session, command.username)
+            return created
         case OpenGuest():
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():
@@ -69,15 +75,22 @@ def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
         case AllowReset():
             _allow_reset(tables, now, command)
             return Nothing()
+        case RevokeResets():
+            _revoke_resets(tables, command.username)
+            return Nothing()
         case ChangeAccount():
             account = accounts.find(tables, command.username)
             if account is None:
                 return accounts.UNKNOWN
+            if command.email != account.email and group.version(tables) >= versions.V7:
+                _revoke_resets(tables, command.username)
             account = replace(account, email=command.email)
             tables.put(account)
             return accounts.shown(tables, account, now)
         case EndSessions():
             accounts.end_sessions(tables, command.username)
+            if group.version(tables) >= versions.V7:
+                _revoke_resets(tables, command.username)
             return Nothing()
         case DeleteAccount():
             return leaving.delete(tables, now, command.username)
@@ -103,9 +116,13 @@ def _set_password(
     answer = accounts.set_password(tables, now, command, allowed=allowed)
     if isinstance(answer, Refusal):
         return answer if command.reset is None else RESET_UNKNOWN
-    for other in tables.select(Reset, "username = ?", command.username):
-        tables.remove(other)
+    _revoke_resets(tables, command.username)
     return answer
+
+
+def _revoke_resets(tables: Tables, username: str) -> None:
+    for reset in tables.select(Reset, "username = ?", username):
+        tables.remove(reset)
 
 
 def _allow_reset(tables: Tables, now: int, command: AllowReset) -> None:

@@ -16,6 +16,7 @@ from cartnet.shop import (
     answers,
     carts,
     contacts,
+    currency,
     fulfilment,
     group,
     keys,
@@ -42,6 +43,7 @@ from cartnet.shop.commands import (
     NoteAhead,
     OutOfStock,
     PriceChanged,
+    RecordCurrency,
     RemoveFromCart,
     SetQuantity,
     ShardCommand,
@@ -58,6 +60,7 @@ from cartnet.shop.state import (
     LookAlike,
     OrderEvent,
     Payment,
+    RecordedCurrency,
     Reset,
     Session,
 )
@@ -97,6 +100,7 @@ class Shard:
         Payment,
         LookAlike,
         Reset,
+        RecordedCurrency,
     )
 
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
@@ -122,6 +126,9 @@ class Shard:
                 return fulfilment.finish_return(tables, order)
             case NoteAhead():
                 group.note_ahead(tables, command.by)
+                return Nothing()
+            case RecordCurrency():
+                currency.record(tables, command)
                 return Nothing()
             case Found():
                 group.found(tables, command.group_id)

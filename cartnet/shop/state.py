@@ -27,6 +27,7 @@ class Group(msgspec.Struct, frozen=True, gc=False):
     :ivar log_time: of the last command, in Unix seconds.
     :ivar version: that the group speaks (:mod:`cartnet.versions`).
     :ivar ahead: by how many seconds log time is ahead of the members' clocks.
+    :ivar first_version: the version at its first command; 0 if that was below 7.
     """
 
     id: int = 1
@@ -34,6 +35,23 @@ class Group(msgspec.Struct, frozen=True, gc=False):
     log_time: int = 0
     version: Annotated[int, Since(3)] = versions.FIRST
     ahead: Annotated[int, Since(3)] = 0
+    first_version: Annotated[int, Since(7)] = 0
+
+
+@stored("recorded_currency", "id", kept=True)
+class RecordedCurrency(msgspec.Struct, frozen=True, gc=False):
+    """The currency that the group's leaders were configured with.
+
+    :ivar code: the latest ISO 4217 code, or null; ``decimals`` belongs to it.
+    :ivar first_code: the first one recorded; with ``first_decimals`` it applies to
+        orders from before version 7, which have none of their own.
+    """
+
+    id: int
+    code: str | None
+    decimals: int
+    first_code: str | None
+    first_decimals: int
 
 
 # --- The directory -------------------------------------------------------------------
@@ -212,6 +230,9 @@ class Order(msgspec.Struct, frozen=True, gc=False):
     :ivar status: ``unpaid`` or ``cancelled``; null where ``placed_at`` says it.
     :ivar delivery: ``packed``, ``shipped`` or ``returned``; null while it is open.
     :ivar changes: how many there have been since it was placed.
+    :ivar access_key: the secret of its private link. It is stored as it is, because
+        later mails contain the link.
+    :ivar decimals: of its amounts, which are in ``currency``; null before version 7.
     """
 
     log_index: int
@@ -231,6 +252,9 @@ class Order(msgspec.Struct, frozen=True, gc=False):
     delivery: Annotated[str | None, Since(4)] = None
     tracking: Annotated[str | None, Since(4)] = None
     changes: Annotated[int, Since(4)] = 0
+    access_key: Annotated[str | None, Since(7)] = None
+    currency: Annotated[str | None, Since(7)] = None
+    decimals: Annotated[int | None, Since(7)] = None
     lines: tuple[OrderLine, ...] = ()
 
 
@@ -267,6 +291,7 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False):
     status: str | None
     delivery: str | None
     tracking: str | None
+    internal_note: Annotated[str | None, Since(7)] = None
 
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)

@@ -107,7 +107,7 @@ def bring(
     :raises ToolError: that cannot be done.
     """
     file = File(parsed.file, parsed.columns, parsed.stock, parsed.prices)
-    if parsed.url is None:
+    if parsed.url is None and configuration.shop.decimals is not None:
         # What is wrong with it is said before anybody is asked for anything.
         file.read(PriceUnit(configuration.shop.decimals, configuration.shop.currency))
     run_id = urandom(8).hex()
@@ -149,7 +149,7 @@ def export(parsed: Namespace, configuration: Configuration) -> bytes:
     def job(asking: Asking, shop: Shop) -> bytes:
         items, _ = items_of(asking, shop)
         decimals = configuration.shop.decimals
-        if parsed.url is not None:
+        if parsed.url is not None or decimals is None:
             decimals = price_unit_of(asking, shop).decimals
         return rows_of(items, decimals, parsed.separator, parsed.decimal)
 

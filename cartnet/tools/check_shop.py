@@ -48,7 +48,9 @@ def check_once(shards: Sequence[Settled], chapter: Chapter) -> int:
             for key, user, index in shard.rows(
                 "SELECT k.key, k.username, k.order_index FROM remembered_keys k"
                 " LEFT JOIN orders o ON o.log_index = k.order_index"
-                " AND o.username = k.username AND o.key = k.key"
+                " AND (o.username = k.username AND o.key = k.key"
+                # A guest's order loses its key when it moves to the guest's account.
+                " OR k.username LIKE '~%' AND o.key IS NULL)"
                 " WHERE k.order_index IS NOT NULL AND o.log_index IS NULL"
                 " ORDER BY k.log_index"
             ):

@@ -59,7 +59,9 @@ def price_unit_of(asking: Asking, shop: Shop) -> PriceUnit:
     """Ask the shop for the decimals and the currency of its prices."""
     try:
         return asking.ask(shop, "get_shop", {}, PriceUnit)
-    except Refused:
+    except Refused as refused:
+        if refused.code not in _UNKNOWN_CALL:
+            raise
         return PriceUnit()
 
 

@@ -7,6 +7,7 @@ Read in this order::
     book.py           who the members are by now, as their logs say
     ini_text.py       encodings, line ends and common typing mistakes in an ini file
     settings.py       an ini file's sections, with errors that say what to do
+    currency.py       currencies, and how their amounts are written
     shop.py           on which terms the shop sells
     receivers.py      webhooks and mail
     configuration.py  cartnet.ini -> Configuration

@@ -62,7 +62,7 @@ def to_ini(configuration: Configuration) -> str:
         "name": shop.name,
         "url": shop.url,
         "currency": shop.currency,
-        "decimals": str(shop.decimals),
+        "decimals": _whole(shop.decimals),
         "timezone": shop.timezone,
         "address": _lines(shop.address),
         "pages": _lines("\n".join(f"{name} {url}" for name, url in shop.pages)),

@@ -16,6 +16,7 @@ from cartnet.limits import (
     SESSION_SECONDS_MAX,
     TAX_MAX,
 )
+from cartnet.topology.currency import decimals_before_v7, iso_decimals
 from cartnet.topology.settings import is_url
 
 if TYPE_CHECKING:
@@ -53,20 +54,13 @@ class Terms:
         return self != Terms()
 
 
-DECIMALS: Final = {
-    **dict.fromkeys(("CLP", "ISK", "JPY", "KRW", "PYG", "UGX", "VND", "VUV"), 0),
-    **dict.fromkeys(("XAF", "XOF", "XPF"), 0),
-    **dict.fromkeys(("BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"), 3),
-}
-"""Of the currencies whose smallest unit is no hundredth (ISO 4217)."""
-
-
 @dataclass(frozen=True)
 class Shop:
     """All that ``[shop]`` says.
 
     :ivar currency: the ISO 4217 code of that of all prices, or None.
-    :ivar decimals: of an amount as people write it.
+    :ivar decimals: of an amount as people write it; None where that depends on the
+        release that created the shop (:mod:`cartnet.calls.currency`).
     :ivar address: the seller's, in lines.
     :ivar guests: whether people may buy without an account.
     :ivar pages: names and addresses of its imprint, terms and the like.
@@ -90,7 +84,7 @@ class Shop:
     ask: tuple[str, ...] = ()
     terms: Terms = Terms()
     currency: str | None = None
-    decimals: int = 2
+    decimals: int | None = 2
     address: str | None = None
     guests: bool = True
     pages: tuple[tuple[str, str], ...] = ()
@@ -104,17 +98,6 @@ class Shop:
     def needs(self) -> tuple[str, ...]:
         """What a checkout has to bring: a note is for those who have one."""
         return tuple(name for name in self.ask if name != "note")
-
-    def money(self, amount: int) -> str:
-        """Return an amount of the smallest unit with its currency."""
-        number = written(amount, self.decimals)
-        return number if self.currency is None else f"{self.currency} {number}"
-
-
-def written(amount: int, decimals: int, point: str = ".") -> str:
-    """Return an amount of the smallest unit as people write it."""
-    digits = f"{amount:0{decimals + 1}}"
-    return f"{digits[:-decimals]}{point}{digits[-decimals:]}" if decimals else digits
 
 
 def shop_of(section: Section) -> Shop:
@@ -144,6 +127,7 @@ def shop_of(section: Section) -> Shop:
     accept = section.text("accept", "-") if section.has("accept") else None
     if accept is not None and accept not in dict(pages):
         section.refuse("accept", "expected the name of one of the pages")
+    _check_payment(section, outside=outside)
     return Shop(
         section.text("name", Shop.name),
         section.url("url"),
@@ -158,7 +142,7 @@ def shop_of(section: Section) -> Shop:
             _tax(section),
         ),
         currency,
-        section.whole("decimals", DECIMALS.get(currency or "", 2), 0, 4),
+        _decimals(section, currency),
         section.lines("address") or None,
         section.flag("guests", default=True),
         pages,
@@ -168,6 +152,28 @@ def shop_of(section: Section) -> Shop:
         _per_minute(section, "address_limit"),
         _per_minute(section, "account_limit"),
     )
+
+
+def _decimals(section: Section, currency: str | None) -> int | None:
+    usual = iso_decimals(currency)
+    if section.has("decimals") or usual == decimals_before_v7(currency):
+        return section.whole("decimals", usual, 0, 4)
+    return None
+
+
+def _check_payment(section: Section, *, outside: bool) -> None:
+    """Warn of settings with which customers cannot pay."""
+    ways = [key for key in ("payment_text", "payment_url") if section.has(key)]
+    if ways and not outside:
+        section.warn(
+            ways[0], "customers never see it, because payment = outside is not set"
+        )
+    elif ways == ["payment_text"] and not section.has("payment_minutes"):
+        section.warn(
+            "payment_text",
+            f"unpaid orders are cancelled after {PAYMENT_MINUTES_DEFAULT} minutes;"
+            " for bank transfers set payment_minutes = 20160 (two weeks)",
+        )
 
 
 def _per_minute(section: Section, key: str) -> PerMinute:

@@ -55,6 +55,8 @@ class ShopInfo(msgspec.Struct, frozen=True):
     :ivar shipping_free_from: what the lines have to come to for none.
     :ivar tax: the per cent that prices include.
     :ivar mail: whether the shop mails links to new passwords.
+    :ivar payment_minutes: how long an order may stay ``unpaid``; null if orders are
+        placed without waiting for a payment.
     """
 
     name: str
@@ -72,6 +74,7 @@ class ShopInfo(msgspec.Struct, frozen=True):
     shipping_free_from: int | None
     tax: str | None
     mail: bool
+    payment_minutes: int | None
 
 
 class NewToken(msgspec.Struct):

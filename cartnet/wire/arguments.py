@@ -45,6 +45,7 @@ from cartnet.wire.forms import (
     ItemName,
     Label,
     Line,
+    LinkSecret,
     LogLines,
     Mark,
     Note,
@@ -62,7 +63,6 @@ from cartnet.wire.forms import (
     ReplicaAddress,
     ReplicaName,
     RequestId,
-    ResetToken,
     Revision,
     Rights,
     RightsOrNone,
@@ -112,7 +112,10 @@ class Credentials(Arguments, frozen=True):
 
 
 class CreateAccount(Credentials, frozen=True):
+    """With ``keep_orders`` and a guest's session, the guest's orders move along."""
+
     email: Email | None = None
+    keep_orders: Flag = False
 
     def __post_init__(self) -> None:
         typed = self.username
@@ -171,7 +174,7 @@ class RequestReset(Arguments, frozen=True):
 class ResetPassword(RequestReset, frozen=True, kw_only=True):
     """``reset_token`` is the end of the link that was sent."""
 
-    reset_token: ResetToken
+    reset_token: LinkSecret
     password: Password
 
 
@@ -203,6 +206,10 @@ class ListOrders(Arguments, frozen=True):
 
 class GetOrder(Arguments, frozen=True):
     order: OrderId
+
+
+class ViewOrder(GetOrder, frozen=True):
+    access_key: LinkSecret
 
 
 class FindOrders(Arguments, frozen=True):
@@ -270,7 +277,7 @@ FORMS: Final[Mapping[str, Any]] = {
     "group_id": GroupId,
     "created_at": Instant,
     **dict.fromkeys(("category", "group", "option"), Label),
-    **dict.fromkeys(("note", "reason"), Note),
+    **dict.fromkeys(("note", "internal_note", "reason"), Note),
     **dict.fromkeys(("by", "user", "reference"), Line),
     **dict.fromkeys(
         ("amount", "expected_total", "shipping", "shipping_free_from"), Total
@@ -413,6 +420,12 @@ class Locate(Arguments, frozen=True):
 class Assign(Locate, frozen=True):
     """Give ``username`` a home where it has none: ``{shard}``."""
 
+    preferred_shard: GroupName | None = None
+
+
+class RevokeResets(Arguments, frozen=True):
+    username: Username
+
 
 class FindItem(Arguments, frozen=True):
     item: ItemId
@@ -513,6 +526,7 @@ TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "creat
 TRUSTED_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
+    **dict.fromkeys(("keep_orders", "preferred_shard"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }
 """Those that an older process need not get, each with the first version that takes it.

@@ -25,7 +25,9 @@ Via = Literal["session", "account", "order", "catalogue", "inventory"]
 of the account that ``user`` names, or of the ``order``; the inventory, which is told
 who changes the catalogue; or the inventory, which takes the balancer's word."""
 
-_SECRET_FIELDS: Final = frozenset({"password", "new_password", "reset_token"})
+_SECRET_FIELDS: Final = frozenset(
+    {"password", "new_password", "reset_token", "access_key"}
+)
 
 
 @dataclass(eq=False)

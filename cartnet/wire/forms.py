@@ -286,7 +286,7 @@ Days = Annotated[
     int,
     Meta(ge=1, le=TOKEN_DAYS_MAX, description=f"an integer from 1 to {TOKEN_DAYS_MAX}"),
 ]
-ResetToken = Annotated[
+LinkSecret = Annotated[
     str,
     Meta(pattern=r"\A[A-Za-z0-9_-]{1,64}\Z", description="the end of the link"),
 ]

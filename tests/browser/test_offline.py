@@ -42,7 +42,9 @@ def test_only_a_remote_shop_is_offline(visits: Visits, host: str, state: str) ->
     page.route(f"{address}/**", fetch_locally)
     page.route_web_socket("**/ws", refuse)
     page.goto(address)
-    expect(page.locator("#connection")).to_have_text(re.compile("Not connected|Offline"))
+    expect(page.locator("#connection")).to_have_text(
+        re.compile("Not connected|Offline")
+    )
 
     page.evaluate(LOSE_NETWORK)
 

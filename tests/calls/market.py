@@ -9,6 +9,7 @@ from twisted.internet.task import Clock
 from twisted.logger import Logger
 
 from cartnet.calls.catalogue import Catalogue
+from cartnet.calls.directory import DirectoryCalls
 from cartnet.calls.inventory import InventoryCalls
 from cartnet.calls.passwords import Passwords
 from cartnet.calls.router import Router
@@ -16,7 +17,7 @@ from cartnet.calls.shard import ShardCalls
 from cartnet.front.local import LocalClient
 from cartnet.observability.audit import Act
 from cartnet.replica.ports import Watching
-from cartnet.topology.groups import Topology, group_of_addresses
+from cartnet.topology.groups import Topology
 from cartnet.topology.shop import Shop
 from cartnet.wire.requests import Request
 from tests.calls.memory import (
@@ -71,6 +72,7 @@ class Market:
             )
             for name in ("s1", "s2", "it")
         }
+        self.groups["lb"] = MemoryGroup("lb", "balancer", self.clock, 1)
         self.seams = memory_seams(self.clock, counting_bytes())
         passwords = Passwords(
             FastHasher(), self.seams.in_thread, self.seams.token_bytes
@@ -85,12 +87,12 @@ class Market:
             operator_password=PASSWORD,
             first_password=FirstPasswords([]),
             receivers=receivers,
-            idle_minutes=(shop or Shop()).idle_minutes,
+            shop=shop,
         )
-        self._calls = {"it": inventory}
+        self.calls = {"it": inventory}
         self._reach("it")
         for name in ("s1", "s2"):
-            self._calls[name] = ShardCalls(  # type: ignore[assignment]
+            self.calls[name] = ShardCalls(  # type: ignore[assignment]
                 self.groups[name].members[f"{name}r0"],
                 self.seams,
                 self.clients["it"],
@@ -99,8 +101,12 @@ class Market:
                 shop or Shop(),
             )
             self._reach(name)
-        balancers = group_of_addresses("lb", "balancer", ("127.0.0.1:8005",))
-        self.clients["lb"] = LocalClient(balancers, inventory, self.clock)
+        balancers = self.groups["lb"].group
+        directory = DirectoryCalls(
+            self.groups["lb"].members["lb0"], None, ("s1", "s2"), self.seams, *common
+        )
+        self.clients["lb"] = LocalClient(balancers, directory, self.clock)
+        self.groups["lb"].elect("lb0")
         topology = Topology(
             "test",
             (balancers, *(self.groups[name].group for name in ("s1", "s2", "it"))),
@@ -125,7 +131,7 @@ class Market:
         return [event["audit"] for event in self._events if "audit" in event]
 
     def _reach(self, name: str) -> None:
-        group, calls = self.groups[name], self._calls[name]
+        group, calls = self.groups[name], self.calls[name]
         self.clients[name] = LocalClient(group.group, calls, self.clock)
         leader = group.group.names[0]
         group.members[leader].calls.append(calls)
@@ -140,8 +146,8 @@ class Market:
         """Return a session of a group's; users get an account there."""
         args = {"username": username, "password": password}
         if group != "it":
-            self._done(self.clients[group].call("create_account", args, resend=True))
-        answer = self._done(self.clients[group].call("login", args, resend=True))
+            self.wait(self.clients[group].call("create_account", args, resend=True))
+        answer = self.wait(self.clients[group].call("login", args, resend=True))
         session: str = msgspec.json.decode(answer)["session"]
         return session
 
@@ -152,7 +158,7 @@ class Market:
         """
         key = args.pop("key", None)
         request = Request(1, call, msgspec.Raw(msgspec.json.encode(args)), session, key)
-        answer = self._done(self.router.call(request, self.caller))
+        answer = self.wait(self.router.call(request, self.caller))
         if isinstance(answer, Watching):
             return answer
         return msgspec.json.decode(msgspec.json.encode(answer))
@@ -169,11 +175,12 @@ class Market:
     def stop(self) -> None:
         self.router.stop()
         self.catalogue.stop()
-        for calls in self._calls.values():
+        for calls in self.calls.values():
             calls.stop()
         assert not self.broken, self.broken
 
-    def _done(self, asking: Any) -> Any:
+    def wait(self, asking: Any) -> Any:
+        """Let time pass until a Deferred has fired; return its result."""
         results: list[Any] = []
         asking.addBoth(results.append)
         for _ in range(200):

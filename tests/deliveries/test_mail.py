@@ -9,7 +9,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.deliveries.messages import shown, to_owner, to_shopper
 from cartnet.shop.answers import Change, Contact, Order, Paid, ShownLine
-from cartnet.topology.shop import Shop, written
+from cartnet.topology.currency import written
+from cartnet.topology.shop import Shop
 
 SHOP = Shop("Ännies Laden", "https://shop.example", "Europe/Zurich")
 ORDER = Order(
@@ -47,7 +48,7 @@ class MessageTests(SynchronousTestCase):
         self.assertEqual(
             self.text(ORDER),
             "Thank you for your order.\n\n"
-            "Order 12 of 2023-11-14 23:13\n\n"
+            "Order 12 of 2023-11-14 23:13 (Europe/Zurich)\n\n"
             " 3.00  2 x Apple\n"
             "10.00  1 x <b>=1+1\n"
             " 5.90  Shipping\n"
@@ -90,7 +91,7 @@ class MessageTests(SynchronousTestCase):
         message = to_shopper(shop, UNPAID)
 
         assert message is not None
-        self.assertIn("until 2023-11-15 00:13.\n", message.text)
+        self.assertIn("until 2023-11-15 00:13 (Europe/Zurich).\n", message.text)
         self.assertIn("Please pay 18.90 and name order 12: IBAN CH93", message.text)
 
     def test_cancelled(self) -> None:

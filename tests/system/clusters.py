@@ -104,6 +104,7 @@ class Cluster:
     :ivar processes: those that were started and have not been waited for, by a name.
     :ivar tls: what ``[cluster]`` says of it.
     :ivar environment: variables that whatever is started from now on has besides ours.
+    :ivar warnings: patterns of the lines that processes may print in between.
 
     :param hosts: of the replicas, one after the other, where they differ.
     :param ports: which to take, ascending, where any free ones will not do.
@@ -143,6 +144,7 @@ class Cluster:
         self.configure(extra=extra)
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.environment: dict[str, str] = {}
+        self.warnings = [OTHER_MEMBERS]
         self._started: list[str] = []
 
     def configure(self, *, extra: str = "", places: int = 0) -> None:
@@ -438,7 +440,7 @@ class Cluster:
         """Check what processes of any cluster leave behind, once all have ended."""
         for name in dict.fromkeys(self._started):
             starts = self._started.count(name)
-            said = re.sub(OTHER_MEMBERS, "", self.out(name))
+            said = re.sub("|".join(self.warnings), "", self.out(name))
             assert re.fullmatch(f"(?:{SAID.pattern}){{0,{starts}}}", said), said
             err = (self.folder / f"{name}.err").read_text()
             assert re.fullmatch(f"(?:{STALE})*", err), err

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import re
+from pathlib import Path
+from textwrap import dedent
+
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.topology.configuration import ConfigurationError, parse
+from cartnet.topology.currency import Currency, written
 from cartnet.topology.effective import to_ini
-from cartnet.topology.shop import written
 from tests.topology.test_configuration import GROUPS
 
 WHOLE = """
@@ -40,7 +44,7 @@ class ShopTests(SynchronousTestCase):
         self.assertEqual(shop.accept, "Terms and conditions")
         self.assertEqual(dict(shop.pages)["Imprint"], "https://shop.example/imprint")
         self.assertFalse(shop.guests)
-        self.assertEqual(shop.money(123_456), "CHF 1234.56")
+        self.assertEqual((shop.currency, shop.decimals), ("CHF", 2))
         self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
 
     def test_decimals(self) -> None:
@@ -52,8 +56,31 @@ class ShopTests(SynchronousTestCase):
             ("currency = IDR\ndecimals = 0", "IDR 5"),
         ):
             shop = parse(f"{GROUPS}[shop]\n{text}", "x.ini").shop
-            self.assertEqual(shop.money(5), amount)
+            self.assertEqual(Currency(shop.currency, shop.decimals).format(5), amount)
         self.assertEqual(written(1_005, 2, ","), "10,05")
+
+    def test_decimals_that_depend_on_the_shop(self) -> None:
+        """``cartnet config`` must not print decimals that may be wrong."""
+        configuration = parse(f"{GROUPS}[shop]\ncurrency = RWF", "x.ini")
+        self.assertIsNone(configuration.shop.decimals)
+        self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
+
+    def test_payment_warnings(self) -> None:
+        """Settings with which customers cannot pay get a warning."""
+        for text, says in (
+            ("payment_text = IBAN", "payment = outside"),
+            ("payment_url = https://pay.example/", "payment = outside"),
+            ("payment_text = IBAN\npayment = outside", "after 30 minutes"),
+        ):
+            (warning,) = parse(f"{GROUPS}[shop]\n{text}", "x.ini").warnings
+            self.assertIn(says, warning)
+
+    def test_readme_shop_can_be_paid(self) -> None:
+        readme = (Path(__file__).parents[2] / "README.md").read_text()
+        section = re.search(r"(?ms)^ *\[shop\]$.*?(?=^ *```)", readme)[0]
+        configuration = parse(GROUPS + dedent(section), "x.ini")
+        self.assertFalse(configuration.warnings)
+        self.assertGreater(configuration.shop.terms.payment_seconds, 7 * 24 * 3600)
 
     def test_refusals(self) -> None:
         """What is of no use is refused, with what would be."""

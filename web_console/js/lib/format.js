@@ -1,40 +1,65 @@
 // Numbers and times as people read them.
 
+import { api } from "./api.js";
+import { pause } from "./store.js";
+
+const RETRY_MS = 1000;
+
 const group = new Intl.NumberFormat("en-US");
 const dateTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const zoned = new Intl.DateTimeFormat(undefined, { year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" });
 const hourMinute = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
 // The page comes with how the shop writes its prices.
-const { currency = null, decimals: given = "2" } = document.documentElement.dataset;
+const { currency = null, decimals: given } = document.documentElement.dataset;
 
 /** How many digits of a price stand behind the point. */
-export const decimals = Number(given);
+export const decimals = given === undefined ? await askForDecimals() : Number(given);
 
-/** What stands before an amount: CHF and a blank, or a sign alone. */
-const sign = currency === null ? "" : signOf(currency);
-
-function signOf(code) {
-  const parts = new Intl.NumberFormat("en-US", { style: "currency", currency: code }).formatToParts(0);
-  const first = parts.findIndex(({ type }) => type === "integer");
-  return parts.slice(0, first).map(({ value }) => value).join("");
+/** For a few currencies, the decimals depend on the shop's data and are not in the page. */
+async function askForDecimals() {
+  for (;;) {
+    try {
+      return (await api("GET", "/shop")).decimals;
+    } catch {
+      await pause(RETRY_MS);
+    }
+  }
 }
 
-/** An amount of the smallest unit as CHF 1,234.50. Null is a dash. */
-export function money(amount) {
+const signs = new Map([[null, ""]]);
+
+/** What stands before an amount: CHF and a blank, or a sign alone. */
+function signOf(code) {
+  if (!signs.has(code)) {
+    const parts = new Intl.NumberFormat("en-US", { style: "currency", currency: code }).formatToParts(0);
+    const first = parts.findIndex(({ type }) => type === "integer");
+    signs.set(code, parts.slice(0, first).map(({ value }) => value).join(""));
+  }
+  return signs.get(code);
+}
+
+/**
+ * An amount of the smallest unit as CHF 1,234.50. Null is a dash.
+ *
+ * @param order if the amount is an order's, which keeps the currency that it was placed in
+ */
+export function money(amount, order = {}) {
   if (amount === null || amount === undefined) return "–";
-  return `${amount < 0 ? "−" : ""}${sign}${number(Math.abs(amount), true)}`;
+  const [code, digits] = order.decimals === undefined ? [currency, decimals] : [order.currency ?? null, order.decimals];
+  return `${amount < 0 ? "−" : ""}${signOf(code)}${number(Math.abs(amount), digits, true)}`;
 }
 
 /** The same as somebody would type it: 1234.50. */
 export function typed(amount) {
-  return `${amount < 0 ? "-" : ""}${number(Math.abs(amount), false)}`;
+  return `${amount < 0 ? "-" : ""}${number(Math.abs(amount), decimals, false)}`;
 }
 
 // Exact for every integer.
-function number(amount, grouped) {
-  const digits = String(amount).padStart(decimals + 1, "0");
-  const whole = digits.slice(0, digits.length - decimals);
-  const rest = decimals === 0 ? "" : `.${digits.slice(-decimals)}`;
+function number(amount, places, grouped) {
+  const digits = String(amount).padStart(places + 1, "0");
+  const whole = digits.slice(0, digits.length - places);
+  const rest = places === 0 ? "" : `.${digits.slice(-places)}`;
   return `${grouped ? group.format(BigInt(whole)) : whole}${rest}`;
 }
 
@@ -56,6 +81,11 @@ export function isolated(text) {
 /** The local date and time of an instant in seconds since 1970. */
 export function when(seconds) {
   return dateTime.format(new Date(seconds * 1000));
+}
+
+/** The same with the name of the time zone, for a deadline. */
+export function deadline(seconds) {
+  return zoned.format(new Date(seconds * 1000));
 }
 
 /** The same instant in UTC, as 2026-11-23 16:02:04 UTC. */

@@ -7,7 +7,7 @@ import { toast } from "../lib/toast.js";
 import { openDialog } from "../lib/dialog.js";
 import { emailOf } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
-import { copyButton } from "./copying.js";
+import { copyButton } from "../lib/copying.js";
 import { errorNotice } from "./error_notice.js";
 import { findOrders } from "./order_calls.js";
 import { badges, orderName } from "./order_words.js";
@@ -70,7 +70,7 @@ export class Customer {
         orders.length ? "The newest first." : "Nothing has been ordered yet.",
         orders.length > 0 && table("Orders", ["Order", "Placed", "Total", "State"], orders.map((order) => [
           h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order)),
-          this.shop.when(order.placed_at), money(order.total), h("span", { class: "row-s" }, badges(order))])),
+          this.shop.when(order.placed_at), money(order.total, order), h("span", { class: "row-s" }, badges(order))])),
         next && h("a", { class: "button small", href: all }, "All of them")));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

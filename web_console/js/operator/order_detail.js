@@ -3,7 +3,7 @@
 import { ApiError, newKey } from "../lib/api.js";
 import { KeyedList, fill, h, setText } from "../lib/dom.js";
 import { money, plural } from "../lib/format.js";
-import { copyButton } from "./copying.js";
+import { copyButton } from "../lib/copying.js";
 import { errorNotice } from "./error_notice.js";
 import { getOrder } from "./order_calls.js";
 import { stepsOf } from "./order_steps.js";
@@ -128,9 +128,10 @@ export class OrderDetail {
 
   // --- What it is ---------------------------------------------------------------------
 
-  #lines({ lines, total, shipping, tax }) {
+  #lines(order) {
+    const { lines, total, shipping, tax } = order;
     const sum = (label, amount, classes = "") => h("tr", { class: classes },
-      h("th", { scope: "row", colspan: 2 }, label), h("td", { class: "num" }, money(amount)));
+      h("th", { scope: "row", colspan: 2 }, label), h("td", { class: "num" }, money(amount, order)));
     const pieces = lines.reduce((all, { quantity }) => all + quantity, 0);
     return card("lines", plural(pieces, "piece"), h("table", { class: "table order-lines", "aria-label": "Lines" },
       h("thead", {}, h("tr", {}, ["Quantity", "Item", "Amount"].map((title, index) => (
@@ -138,8 +139,8 @@ export class OrderDetail {
       h("tbody", {}, lines.map(({ item, name, quantity, price }) => h("tr", {},
         h("td", { class: "order-quantity" }, `${quantity} ×`),
         h("th", { scope: "row", class: "wrap-anywhere" }, h("bdi", {}, name),
-          h("p", { class: "item-id" }, h("bdi", { class: "mono" }, item), quantity > 1 && ` · ${money(price)} each`)),
-        h("td", { class: "num" }, money(price * quantity))))),
+          h("p", { class: "item-id" }, h("bdi", { class: "mono" }, item), quantity > 1 && ` · ${money(price, order)} each`)),
+        h("td", { class: "num" }, money(price * quantity, order))))),
       h("tfoot", {},
         shipping === undefined ? null : sum("Shipping", shipping),
         sum("Total", total, "order-total"),
@@ -148,12 +149,14 @@ export class OrderDetail {
 
   #history({ changes = [], delivery, placed_at: placedAt, user }) {
     const words = { ...CHANGES, ...(delivery === "returned" && { cancelled: "Taken back" }) };
-    const entry = (at, what, by, note) => h("li", {},
+    const entry = (at, what, by, note, internalNote) => h("li", {},
       h("span", { class: "change-what" }, what),
       h("span", { class: "muted small" }, `${this.shop.when(at)} · `, by ? h("bdi", {}, by) : "by itself"),
-      note && h("p", { class: "typed wrap-anywhere", dir: "auto" }, note));
+      note && h("p", { class: "typed wrap-anywhere", dir: "auto" }, note),
+      internalNote && h("p", { class: "typed wrap-anywhere" }, h("span", { class: "badge" }, "Internal"), " ", h("bdi", {}, internalNote)));
     return card("history", "History", h("ol", { class: "changes" },
-      changes.toReversed().map(({ at, by, what, note }) => entry(at, words[what] ?? what, by && userName(by), note)),
+      changes.toReversed().map(({ at, by, what, note, internal_note: internalNote }) => (
+        entry(at, words[what] ?? what, by && userName(by), note, internalNote))),
       entry(placedAt, "Ordered", userName(user), null)));
   }
 
@@ -182,8 +185,8 @@ export class OrderDetail {
   #payment(order, step) {
     const { payment, pay_by: payBy } = order;
     if (!payment && !payBy && !step) return null;
-    const words = payment ? [`${money(payment.amount)} by `, h("bdi", {}, payment.reference)]
-      : payBy ? `${stateOf(order)[0]}: its stock is held until ${this.shop.when(payBy)}.` : "None is noted.";
+    const words = payment ? [`${money(payment.amount, order)} by `, h("bdi", {}, payment.reference)]
+      : payBy ? `${stateOf(order)[0]}: its stock is held until ${this.shop.deadline(payBy)}.` : "None is noted.";
     const back = { due: "It has to be paid back.", done: "It has been paid back." }[payment?.refund];
     return card("payment", "Payment", h("div", { class: "card-pad stack-s wrap-anywhere" },
       h("p", {}, words), step && h("div", {}, this.#makeStep(step).element), back && h("p", { class: payment.refund === "due" ? "field-error" : "muted" }, back)));

@@ -38,7 +38,7 @@ export class OrderRow {
     const pieces = lines.reduce((all, { quantity }) => all + quantity, 0);
     setText(this.what, lines.length === 1 ? `${pieces} × ${lines[0].name}` : plural(pieces, "piece"));
     setAttribute(this.what, "title", lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"));
-    setText(this.total, money(total));
+    setText(this.total, money(total, order));
     fill(this.state, badges(order));
   }
 

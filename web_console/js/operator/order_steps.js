@@ -74,11 +74,11 @@ function ship(order, done, { title, confirm, said }) {
         hint: "The customer sees it. Leave it empty where there is none.",
         value: order.tracking ?? "", maxlength: 200, spellcheck: "false",
       }),
-      new TextField("note", "Note", { hint: "Kept in the order's history.", maxlength: 200 }),
+      ...noteFields("Shown on the order's page, and in the mail that says it was sent."),
     ],
     confirm,
-    send: ({ tracking = "", note }, options) => (
-      handle(order, "mark", { delivery: "shipped", tracking, note }, options)),
+    send: ({ tracking = "", ...notes }, options) => (
+      handle(order, "mark", { delivery: "shipped", tracking, ...notes }, options)),
     done: finished(order, said, done),
   });
 }
@@ -88,12 +88,12 @@ function cancel(order, done, { title, confirm, said }) {
   ask({
     title,
     says: `This cannot be undone.${paid
-      ? ` ${money(order.payment.amount)} was paid: it is listed as to be paid back.` : ""}`,
+      ? ` ${money(order.payment.amount, order)} was paid: it is listed as to be paid back.` : ""}`,
     fields: [
       new TickField("restock", "Put the stock back", {
         ticked: true, hint: "Untick it where the goods cannot be sold again.",
       }),
-      new TextField("reason", "Reason", { hint: "The customer may see it.", maxlength: 500 }),
+      new TextField("reason", "Reason", { hint: "The customer sees it.", maxlength: 500 }),
     ],
     confirm,
     danger: true,
@@ -106,13 +106,13 @@ function cancel(order, done, { title, confirm, said }) {
 function confirmPayment(order, done) {
   ask({
     title: `Has order ${orderName(order)} been paid?`,
-    says: `${money(order.total)} has to be there, all of it.${order.status === "cancelled"
+    says: `${money(order.total, order)} has to be there, all of it.${order.status === "cancelled"
       ? " The order is cancelled, so that it will be listed as to be paid back." : ""}`,
     fields: [new TextField("reference", "Reference", {
-      hint: "What finds the payment again: the bank's number, or “cash”.",
+      hint: "What finds the payment again: the bank's number, or “cash”. The customer sees it.",
       missing: "Say how it was paid.", maxlength: 200, spellcheck: "false",
     })],
-    confirm: `${money(order.total)} is paid`,
+    confirm: `${money(order.total, order)} is paid`,
     send: ({ reference }, options) => (
       handle(order, "payment", { amount: order.total, reference }, options)),
     done: finished(order, "is paid", done),
@@ -122,14 +122,21 @@ function confirmPayment(order, done) {
 function payBack(order, done) {
   const { amount, reference } = order.payment;
   ask({
-    title: `Is ${money(amount)} paid back?`,
+    title: `Is ${money(amount, order)} paid back?`,
     says: `It was paid for order ${orderName(order)} by ${isolated(reference)}. Pay it back first:`
       + " this only notes that it is done.",
-    fields: [new TextField("note", "Note", { hint: "Kept in the order's history.", maxlength: 500 })],
+    fields: noteFields("Shown on the order's page."),
     confirm: "It is paid back",
     send: (body, options) => handle(order, "refund", body, options),
     done: finished(order, "is paid back", done),
   });
+}
+
+function noteFields(hint) {
+  return [
+    new TextField("note", "Message to the customer", { hint, maxlength: 500 }),
+    new TextField("internal_note", "Internal note", { hint: "Only staff see it.", maxlength: 500 }),
+  ];
 }
 
 function finished(order, said, done) {

@@ -7,7 +7,7 @@ import { integer } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { wholeOf } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
-import { copyButton } from "./copying.js";
+import { copyButton } from "../lib/copying.js";
 import { errorNotice } from "./error_notice.js";
 import { rightFields, rightWords, tickedRights } from "./rights.js";
 import { section, table } from "./sections.js";

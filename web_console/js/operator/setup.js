@@ -4,7 +4,7 @@ import { api } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { recall, remember } from "../lib/storage.js";
-import { copyButton } from "./copying.js";
+import { copyButton } from "../lib/copying.js";
 import { isDemo } from "./inventory.js";
 import { picture } from "./pictures.js";
 import { linesFor } from "./setup_lines.js";
@@ -14,7 +14,7 @@ const SETTINGS = {
   name: ["its name", "It stands on every page, in mails and on packing slips."],
   currency: ["the currency", "Prices are shown without one until then."],
   ask: ["who gets an order", "Without a name and an address nothing can be sent."],
-  payment: ["how it is paid", "Nobody is told where to pay until then. With a payment provider, payment_url says it in place of payment_text."],
+  payment: ["how it is paid", "Customers are told how to pay only with payment = outside. With a payment provider, use payment_url in place of payment_text."],
   imprint: ["your imprint", "Most countries want one, with terms and privacy. The links stand at the foot of the shop."],
   mail: ["mails", "Customers hear that their order has come and is on its way, and you that there is one."],
 };
@@ -51,7 +51,7 @@ export class Setup {
       name: info.name !== "cartnet",
       currency: info.currency !== null,
       ask: info.ask.length > 0,
-      payment: info.payment_url !== null || info.payment_text !== null,
+      payment: info.payment_minutes !== null && (info.payment_url !== null || info.payment_text !== null),
       imprint: info.pages.length > 0,
       mail: this.#mail,
     };

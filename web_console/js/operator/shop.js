@@ -7,6 +7,7 @@ export class Shop {
   info = null; // All that GET /shop says; null where it did not answer.
   #when = formatter("numeric");
   #short = formatter();
+  #zoned = formatter("numeric", undefined, "short");
   #day = dayFormatter();
 
   constructor() {
@@ -28,6 +29,7 @@ export class Shop {
     const { timezone } = this.info;
     this.#when = formatter("numeric", timezone);
     this.#short = formatter(undefined, timezone);
+    this.#zoned = formatter("numeric", timezone, "short");
     this.#day = dayFormatter(timezone);
     return JSON.stringify(this.info) !== JSON.stringify(before);
   }
@@ -39,15 +41,20 @@ export class Shop {
     return (isThisYear ? this.#short : this.#when).format(date);
   }
 
+  /** The same with the name of the time zone. */
+  deadline(seconds) {
+    return this.#zoned.format(new Date(seconds * 1000));
+  }
+
   /** The day on which a Date is, as 2026-11-23. */
   day(date) {
     return this.#day.format(date);
   }
 }
 
-function formatter(year, timeZone) {
+function formatter(year, timeZone, timeZoneName) {
   return new Intl.DateTimeFormat(undefined, {
-    day: "numeric", month: "short", year, hour: "2-digit", minute: "2-digit", timeZone,
+    day: "numeric", month: "short", year, hour: "2-digit", minute: "2-digit", timeZone, timeZoneName,
   });
 }
 

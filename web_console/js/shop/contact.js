@@ -1,5 +1,6 @@
 // Who gets an order: what the shop asks for, typed once and kept in this browser alone.
 
+import { api } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { recall, remember } from "../lib/storage.js";
 import { emailOf } from "../lib/typing.js";
@@ -34,6 +35,7 @@ export function contactForm({ session, terms }) {
   const made = new Map(); // by name
   let fields = new Map(); // those of them that are asked for
   let user = whose();
+  let prefilled = null; // The user whose account was last asked for its e-mail address.
   const inputs = h("div", { class: "contact-fields" });
   const clear = h("button", { type: "button", class: "link-button small", onclick: forget }, "Clear it");
   const kept = h("p", { class: "small muted" }, "Kept in this browser alone, for your next order. ", clear);
@@ -81,6 +83,20 @@ export function contactForm({ session, terms }) {
       recollect(missing);
     }
     show();
+  }
+
+  /** Put the account's e-mail address into its field, unless something is typed there. */
+  async function prefillEmail() {
+    const asked = user;
+    if (!fields.has("email") || asked === null || asked.startsWith("~") || asked === prefilled) return;
+    prefilled = asked;
+    try {
+      const { email = "" } = await api("GET", "/account");
+      const { input } = made.get("email");
+      if (asked === user && input.value === "") input.value = email;
+    } catch {
+      // The customer can still type it.
+    }
   }
 
   function make(name) {
@@ -140,6 +156,7 @@ export function contactForm({ session, terms }) {
     const before = user?.startsWith("~") ? typed() : {};
     if (user?.startsWith("~")) remember(place(), undefined);
     user = whose();
+    prefilled = null;
     if (user !== null && recall(place()) === null && Object.keys(before).length > 0) remember(place(), before);
     recollect([...made.keys()]);
     draw();
@@ -157,6 +174,7 @@ export function contactForm({ session, terms }) {
     /** Show the form, or not; where nothing is asked for, there is none. */
     show(wanted) {
       element.hidden = !wanted || fields.size === 0;
+      if (wanted) prefillEmail();
     },
     /** Say at its field what the shop had against it. */
     complain(error) {

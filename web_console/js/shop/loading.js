@@ -24,8 +24,9 @@ export function soon(orders) {
  *   that differs, so that nobody is disturbed
  * @param draw puts it into `body`
  * @param next after how many milliseconds to look again, or null
+ * @param isPublic whether it can be loaded without a login
  */
-export function loading(shop, body, { load, draw, next }) {
+export function loading(shop, body, { load, draw, next, isPublic = () => false }) {
   const { session } = shop;
   let turn = 0;
   let timer = 0;
@@ -37,7 +38,10 @@ export function loading(shop, body, { load, draw, next }) {
     left = false;
     drawn = null;
     const mine = (turn += 1);
-    if (session.user === undefined) fill(body, session.away ? h("div", { class: "card" }, unreachable()) : skeleton());
+    if (isPublic()) {
+      fill(body, skeleton());
+      await attempt(mine);
+    } else if (session.user === undefined) fill(body, session.away ? h("div", { class: "card" }, unreachable()) : skeleton());
     else if (session.operates) fill(body, h("div", { class: "card" }, operatorCard()));
     else if (session.user === null) fill(body, nobody());
     else {
@@ -114,7 +118,7 @@ export function loading(shop, body, { load, draw, next }) {
 }
 
 function nobody() {
-  return h("div", { class: "card" }, empty("user", "Log in to see your orders", "They are in your account. If you ordered as a guest, ask the shop.", linkButton("/#/login?next=orders", "Log in", "primary"), linkButton("/#/register?next=orders", "Create an account")));
+  return h("div", { class: "card" }, empty("user", "Log in to see your orders", "They are in your account. If you ordered as a guest, open the private link of your order.", linkButton("/#/login?next=orders", "Log in", "primary"), linkButton("/#/register?next=orders", "Create an account")));
 }
 
 function skeleton() {

@@ -37,15 +37,15 @@ function table(order) {
       "tbody",
       {},
       order.lines.map((line) =>
-        h("tr", { "data-item": line.item }, h("th", { scope: "row", class: "wrap-anywhere" }, line.name ?? line.item), h("td", { class: "num" }, money(line.price)), h("td", { class: "num" }, integer(line.quantity)), h("td", { class: "num" }, line.price === null ? "–" : money(line.price * line.quantity))),
+        h("tr", { "data-item": line.item }, h("th", { scope: "row", class: "wrap-anywhere" }, line.name ?? line.item), h("td", { class: "num" }, money(line.price, order)), h("td", { class: "num" }, integer(line.quantity)), h("td", { class: "num" }, line.price === null ? "–" : money(line.price * line.quantity, order))),
       ),
     ),
     h(
       "tfoot",
       {},
-      shipping !== null && foot("order-shipping", "Shipping", shipping === 0 ? "Free" : money(shipping)),
-      foot("order-sum-row", "Total", h("strong", { id: "order-total" }, money(order.total)), integer(pieces)),
-      tax !== null && foot("order-tax muted", "Includes tax of", money(tax)),
+      shipping !== null && foot("order-shipping", "Shipping", shipping === 0 ? "Free" : money(shipping, order)),
+      foot("order-sum-row", "Total", h("strong", { id: "order-total" }, money(order.total, order)), integer(pieces)),
+      tax !== null && foot("order-tax muted", "Includes tax of", money(tax, order)),
     ),
   );
 }

@@ -110,9 +110,10 @@ export class Session extends Store {
     remember("session", Date.now());
   }
 
-  /** Make an account, and log in. The same `key` never makes two. @throws ApiError */
+  /** Make an account, which gets a guest's orders, and log in. The same `key` never makes two. @throws ApiError */
   async register(account, key) {
-    await insisting(() => api("POST", "/accounts", { body: account, key }));
+    const body = this.guest ? { ...account, keep_orders: true } : account;
+    await insisting(() => api("POST", "/accounts", { body, key }));
     await this.logIn(account.username, account.password);
   }
 

@@ -3,8 +3,9 @@
 import { api, newKey } from "../lib/api.js";
 import { announce } from "../lib/announce.js";
 import { confirmDialog } from "../lib/dialog.js";
+import { copyButton } from "../lib/copying.js";
 import { fill, h, icon, setText } from "../lib/dom.js";
-import { money, when } from "../lib/format.js";
+import { deadline, money, when } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { loading, soon } from "./loading.js";
 import { history, isExpired, isReturned, timeUntil, titleOf } from "./order_words.js";
@@ -14,7 +15,7 @@ import { addressOf, go, rewrite, route } from "./router.js";
 import { insisting } from "./session.js";
 
 export function orderView(shop) {
-  const { cart, session, terms } = shop;
+  const { session, terms } = shop;
   const body = h("div", { class: "stack-l" });
   const title = heading("Order");
   const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
@@ -23,12 +24,23 @@ export function orderView(shop) {
   let missing = null;
   let thanked = null;
 
+  /** The secret of the private link by which the page was opened, or null. */
+  function accessKey() {
+    return route().query.get("key");
+  }
+
+  function fetchOrder(id, stale) {
+    const path = `/orders/${encodeURIComponent(id)}`;
+    if (accessKey()) return api("POST", `${path}/view`, { body: { access_key: accessKey() } });
+    return api("GET", `${path}${stale ? "?stale=true" : ""}`);
+  }
+
   async function load(stale) {
     const [, id] = route().path;
     const before = order?.id === id ? order.status : null;
     missing = null;
     try {
-      order = await api("GET", `/orders/${encodeURIComponent(id)}${stale ? "?stale=true" : ""}`);
+      order = await fetchOrder(id, stale);
     } catch (error) {
       if (error.code !== "not_found" && error.code !== "bad_request") throw error;
       missing = before === "pending" ? "refused" : "unknown";
@@ -55,7 +67,7 @@ export function orderView(shop) {
           { class: "card" },
           missing === "refused"
             ? empty("info", "This order was not placed", "Its checkout was refused. Your cart is as it was.", linkButton("/#/cart", "To the cart", "primary"))
-            : empty("receipt", "There is no such order", "Not among yours, at least.", linkButton("/#/orders", "Your orders", "primary")),
+            : empty("receipt", "There is no such order", accessKey() ? "Check that the link is complete." : "Not among yours, at least.", linkButton("/#/orders", "Your orders", "primary")),
         ),
       );
       return;
@@ -64,7 +76,7 @@ export function orderView(shop) {
       thanked = order.id;
       rewrite(addressOf(["orders", order.id])); // Thanked once, not after a reload.
     }
-    fill(body, standing(), receipt(order), order.placed_at !== null && past());
+    fill(body, standing(), receipt(order), order.placed_at !== null && past(), order.access_key && privateLink());
   }
 
   /** What there is to say and to do first, if anything. */
@@ -80,7 +92,7 @@ export function orderView(shop) {
 
   function thanks() {
     const { guest } = session;
-    const words = guest ? "This page shows what becomes of it, in this browser alone. With an account, your next orders are on all your devices." : "This page shows what becomes of it.";
+    const words = guest ? "This page shows what becomes of it. If you create an account now, the order moves to it." : "This page shows what becomes of it.";
     const more = guest ? linkButton("/#/register", "Create an account") : linkButton("/#/orders", "Your orders");
     return panel("thanks", "ok", "check", "Thank you, the order is placed", h("p", { class: "muted" }, words), linkButton("/", "Go on shopping", "primary"), more);
   }
@@ -94,14 +106,14 @@ export function orderView(shop) {
       "to-pay",
       "warn",
       "clock",
-      `${money(order.total)} to pay`,
+      `${money(order.total, order)} to pay`,
       [
-        h("p", {}, `Everything in this order is kept for you until ${when(order.pay_by)}: `, timeLeft, "."),
+        h("p", {}, `Everything in this order is kept for you until ${deadline(order.pay_by)}: `, timeLeft, "."),
         text && [h("p", { class: "typed payment-text", id: "payment-text", dir: "auto" }, text), h("p", {}, `Name ${name} with your payment.`)],
         h("p", { class: "small muted" }, link === null && !text ? `The shop tells you how to pay; name ${name} with it. ` : "", "Once your payment has arrived, this page says so by itself."),
       ],
       link !== null && h("a", { class: "button primary large", href: link, id: "pay", "data-focus": "pay" }, "Pay now"),
-      cancel,
+      order.user === session.user && cancel,
     );
   }
 
@@ -115,7 +127,7 @@ export function orderView(shop) {
   function cancelled() {
     const [picture, headline, words] = ending();
     const { amount, refund } = order.payment ?? {};
-    const repaid = { due: `The shop still has to pay your ${money(amount)} back.`, done: `The shop has paid your ${money(amount)} back.` }[refund];
+    const repaid = { due: `The shop still has to pay your ${money(amount, order)} back.`, done: `The shop has paid your ${money(amount, order)} back.` }[refund];
     const again = h("button", { type: "button", class: "button primary", "data-focus": "again", onclick: () => putBack(again) }, "Put it all back into the cart");
     return panel("cancelled", "", picture, headline, [h("p", { class: "muted" }, words), repaid && h("p", {}, repaid)], again);
   }
@@ -129,6 +141,22 @@ export function orderView(shop) {
         "ol",
         { class: "history card-pad", role: "list" },
         history(order).map(({ at, words, note }) => h("li", {}, h("strong", {}, words), h("time", { class: "small muted" }, when(at)), note && h("p", { class: "typed" }, note))),
+      ),
+    );
+  }
+
+  function privateLink() {
+    const link = new URL(addressOf(["orders", order.id], { key: order.access_key }), location.href).href;
+    return h(
+      "section",
+      { class: "card order-past", "aria-labelledby": "link-title" },
+      h("div", { class: "card-head" }, h("h2", { id: "link-title" }, "Private link")),
+      h(
+        "div",
+        { class: "card-pad stack-s" },
+        h("p", { class: "muted" }, "It opens this order on any device. Anybody who has it can see the order and its address."),
+        h("p", { class: "small mono wrap-anywhere", id: "private-link" }, link),
+        h("div", {}, copyButton(link, "Copy the link", { "data-focus": "copy" })),
       ),
     );
   }
@@ -151,13 +179,13 @@ export function orderView(shop) {
   /** What is not sold any more, or has become rare, the cart says itself. */
   async function putBack(button) {
     button.ariaBusy = "true";
-    const worked = await Promise.all(order.lines.map(({ item, quantity }) => cart.add(item, quantity)));
+    const worked = await Promise.all(order.lines.map(({ item, quantity }) => shop.add(item, quantity)));
     button.ariaBusy = null;
     toast(worked.every(Boolean) ? "Everything is in the cart again." : "Not all of it could be put into the cart.");
     go("/#/cart");
   }
 
-  const view = loading(shop, body, { load, draw, next: () => (order === null ? null : soon([order])) });
+  const view = loading(shop, body, { load, draw, isPublic: () => Boolean(accessKey()), next: () => (order === null ? null : soon([order])) });
   terms.subscribe(() => {
     if (order !== null && body.isConnected) draw();
   });

@@ -81,7 +81,7 @@ function orderRow(order) {
       h("span", { class: "order-when" }, order.number ? [titleOf(order), h("span", { class: "small muted order-date" }, date)] : date),
       status(order),
       h("span", { class: "order-words muted small truncate" }, words),
-      h("strong", { class: "num order-sum" }, money(order.total)),
+      h("strong", { class: "num order-sum" }, money(order.total, order)),
     ),
   );
 }

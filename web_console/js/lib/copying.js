@@ -1,6 +1,6 @@
 // Putting something into the clipboard.
 
-import { h, setText } from "../lib/dom.js";
+import { h, setText } from "./dom.js";
 
 const SAID_MS = 2000;
 

@@ -1,0 +1,43 @@
+"""The currency that a group has recorded.
+
+The configuration sets the currency, and the owner may change it. The inventory records
+it to notice a change. A shard records it for its orders from before version 7.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.shop.state import RecordedCurrency
+from cartnet.topology.currency import Currency
+
+if TYPE_CHECKING:
+    from cartnet.shop.commands import RecordCurrency
+    from cartnet.shop.state import Order
+    from cartnet.shop.tables import Tables
+
+
+def record(tables: Tables, command: RecordCurrency) -> None:
+    """Record a currency as the latest one."""
+    code, decimals = command.code, command.decimals
+    known = tables.get(RecordedCurrency, 1)
+    if known is None:
+        tables.put(RecordedCurrency(1, code, decimals, code, decimals))
+    else:
+        tables.put(replace(known, code=code, decimals=decimals))
+
+
+def latest(tables: Tables) -> Currency | None:
+    """Return the currency that was recorded last, if any was."""
+    known = tables.get(RecordedCurrency, 1)
+    return None if known is None else Currency(known.code, known.decimals)
+
+
+def of_order(tables: Tables, order: Order) -> tuple[str | None, int | None]:
+    """Return the code and decimals of an order's amounts, as far as they are known."""
+    if order.decimals is not None:
+        return order.currency, order.decimals
+    known = tables.get(RecordedCurrency, 1)
+    return (None, None) if known is None else (known.first_code, known.first_decimals)

@@ -1,0 +1,48 @@
+"""The parts of an order that each audience may see.
+
+Staff with the ``orders`` right see all of it. Every other answer passes through one of
+these functions.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.shop.leaving import GUEST
+
+if TYPE_CHECKING:
+    from cartnet.shop.answers import Order
+
+
+def for_customer(order: Order) -> Order:
+    """Remove the staff's internal notes."""
+    if not order.changes:
+        return order
+    changes = [replace(change, internal_note=None) for change in order.changes]
+    return replace(order, changes=tuple(changes))
+
+
+def for_payments(order: Order) -> Order:
+    """Remove everything that identifies the customer, including free text.
+
+    Payment references stay, because the payment provider chose them.
+    """
+    changes = [
+        replace(
+            change,
+            by=GUEST if change.by == order.user else change.by,
+            note=change.note if change.what in ("paid", "settled") else None,
+            internal_note=None,
+        )
+        for change in order.changes or ()
+    ]
+    return replace(
+        order,
+        user=None,
+        contact=None,
+        tracking=None,
+        access_key=None,
+        changes=tuple(changes),
+    )

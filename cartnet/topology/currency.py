@@ -1,0 +1,49 @@
+"""Currencies, and how their amounts are written.
+
+Prices are stored in the smallest unit, so a change to a currency's decimals multiplies
+or divides every price. The tables here are therefore fixed, and do not come from a
+library that an update could change.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+_DECIMALS_BEFORE_V7: Final = {
+    **dict.fromkeys(("CLP", "ISK", "JPY", "KRW", "PYG", "UGX", "VND", "VUV"), 0),
+    **dict.fromkeys(("XAF", "XOF", "XPF"), 0),
+    **dict.fromkeys(("BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"), 3),
+}
+_ISO_DECIMALS: Final = {
+    **_DECIMALS_BEFORE_V7,
+    **dict.fromkeys(("BIF", "DJF", "GNF", "KMF", "RWF", "UYI"), 0),
+    **dict.fromkeys(("CLF", "UYW"), 4),
+}
+
+
+def iso_decimals(code: str | None) -> int:
+    """Return the decimals that ISO 4217 gives a currency."""
+    return _ISO_DECIMALS.get(code or "", 2)
+
+
+def decimals_before_v7(code: str | None) -> int:
+    """Return the decimals that releases up to 0.5.0 gave a currency."""
+    return _DECIMALS_BEFORE_V7.get(code or "", 2)
+
+
+class Currency(NamedTuple):
+    """A currency's ISO 4217 code, if there is one, and the decimals of its amounts."""
+
+    code: str | None
+    decimals: int
+
+    def format(self, amount: int) -> str:
+        """Write an amount of the smallest unit, as in ``CHF 73.88``."""
+        number = written(amount, self.decimals)
+        return number if self.code is None else f"{self.code} {number}"
+
+
+def written(amount: int, decimals: int, point: str = ".") -> str:
+    """Return an amount of the smallest unit as people write it."""
+    digits = f"{amount:0{decimals + 1}}"
+    return f"{digits[:-decimals]}{point}{digits[-decimals:]}" if decimals else digits

@@ -1,0 +1,85 @@
+"""A change of currency rewrites no order, and an upgrade changes no price."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.released import LATEST, source
+from tests.system.clusters import running
+from tests.system.customers import Customer
+from tests.system.waiting import eventually
+
+ENGINES = ["replicas", "postgresql"]
+
+
+@pytest.fixture(params=ENGINES)
+def cluster(request, tmp_path):
+    groups, engine = {"lb": 1, "s1": 1, "it": 1}, ""
+    if request.param == "postgresql":
+        groups = {"lb": 1}
+        engine = request.getfixturevalue("server").database(tmp_path.name)
+    with running(tmp_path / "cluster", groups, engine=engine) as cluster:
+        cluster.warnings.append(r"warning  the currency has changed.*\n")
+        yield cluster
+
+
+def start(cluster, currency, *, old=False):
+    """Start or restart the shop with a currency, perhaps as release 0.5.0."""
+    if cluster.processes:
+        cluster.stop()
+    cluster.environment = {"PYTHONPATH": str(source(LATEST))} if old else {}
+    cluster.configure(extra=f"[shop]\ncurrency = {currency}\n")
+    cluster.start_all()
+    if not old:
+        cluster.wait_until_upgraded()
+
+
+def buy(cluster, name):
+    with Customer(name, cluster.balancers) as customer:
+        customer.enter()
+        customer.call("add_to_cart", {"item": "B", "quantity": 1})
+        return customer.call("checkout")["id"]
+
+
+def currency_of(cluster, order):
+    with cluster.operator() as operator:
+        found = operator.call("get_order", {"order": order})
+    return found.get("currency"), found.get("decimals")
+
+
+def decimals_of_shop(cluster):
+    with cluster.operator() as operator:
+        return operator.call("get_shop")["decimals"]
+
+
+@pytest.mark.standard
+def test_orders_keep_their_currency(cluster):
+    start(cluster, "CHF", old=True)
+    before_upgrade = buy(cluster, "ada")
+    start(cluster, "CHF")
+    eventually(lambda: currency_of(cluster, before_upgrade)[0], "a currency")
+    after_upgrade = buy(cluster, "bob")
+    assert "warning" not in cluster.out("all")
+
+    start(cluster, "JPY")
+
+    cluster.wait_until_says("all", "what cost CHF 12.50 now costs JPY 1250")
+    assert currency_of(cluster, before_upgrade) == ("CHF", 2)
+    assert currency_of(cluster, after_upgrade) == ("CHF", 2)
+    assert currency_of(cluster, buy(cluster, "cyd")) == ("JPY", 0)
+
+
+@pytest.mark.parametrize(
+    ("old", "decimals", "price"), [(True, 2, "2.50"), (False, 0, "250")]
+)
+def test_only_new_shops_get_iso_decimals(cluster, old, decimals, price):
+    start(cluster, "RWF", old=old)
+    buy(cluster, "ada")
+
+    start(cluster, "RWF")
+
+    assert decimals_of_shop(cluster) == decimals
+    assert currency_of(cluster, buy(cluster, "bob")) == ("RWF", decimals)
+    exported = cluster.tool("export-catalog")
+    assert f'"Item B","{price}"' in exported.stdout, exported
+    assert "warning" not in cluster.out("all")
