@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.released import LATEST, source
 from tests.system.clusters import Cluster, free_ports, running
 from tests.system.customers import PASSWORD, Customer
 from tests.system.monitoring import metrics, request
@@ -60,18 +61,29 @@ def without_s2(cluster: Cluster, *, files: bool) -> Iterator[None]:
 
 
 @pytest.mark.parametrize(
-    "guest", [pytest.param(False, marks=pytest.mark.standard), True]
+    ("guest", "release"),
+    [
+        pytest.param(False, None, marks=pytest.mark.standard),
+        (True, None),
+        (False, LATEST),
+    ],
 )
-def test_missing_shard(tmp_path: Path, guest: bool) -> None:
+def test_missing_shard(tmp_path: Path, guest: bool, release: str | None) -> None:
     """Nothing is lost or misreported meanwhile. The directory reveals a shard with
-    accounts on any host, and its files reveal a shard that has only guests."""
+    accounts on any host, and its files reveal a shard that has only guests.
+
+    :param release: the earlier release that stored the shop, if any.
+    """
     [port] = free_ports(1)
     extra = (
         f"[webhook:books]\nurl = http://127.0.0.1:{port}/\nsecret = {SECRET}\n"
         "[shop]\nguests = yes\n"
     )
     with running(tmp_path / "shop", GROUPS, console=True, extra=extra) as cluster:
+        if release is not None:
+            cluster.environment = {"PYTHONPATH": str(source(release))}
         cluster.start_all()
+        cluster.environment = {}
         with cluster.operator() as operator:
             eventually(lambda: operator.call("list_receivers")["receivers"], "a hook")
         customer = order_on_s2(cluster, guest=guest)
