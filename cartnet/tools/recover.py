@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import importlib
-from contextlib import closing
+from contextlib import ExitStack, closing, suppress
 from itertools import count
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -33,7 +35,6 @@ from cartnet.wire.shown import one_line
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
-    from pathlib import Path
 
     from cartnet.tools.check_report import Progress
     from cartnet.topology.configuration import Configuration
@@ -106,9 +107,8 @@ def run(
             yield from _losses(group, present, chosen)
             if not agrees():
                 raise ToolError("nothing was changed")
-            if chosen.place.exists():
-                yield f"{chosen.place} as it was is kept in {_keep(chosen.place)}"
-            _recover(group, present, chosen, now_ms)
+            if kept := _recover(group, present, chosen, now_ms):
+                yield f"{chosen.place} as it was is kept in {kept}"
     except (OSError, importlib.import_module(library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
     yield (
@@ -181,11 +181,18 @@ def _losses(group: Group, files: Sequence[Left], chosen: Left) -> Iterator[str]:
     )
 
 
-def _keep(path: Path) -> Path:
+def _keep(path: Path, undo: ExitStack) -> Path:
+    """Copy a database to a free name beside it; ``undo`` removes the copy."""
     names = (path.with_name(f"{path.name}.before-recovery-{n}") for n in count(1))
     kept = next(name for name in names if not name.exists())
+    undo.callback(_remove, kept)
     copy_database(path, kept)
     return kept
+
+
+def _remove(database: Path) -> None:
+    for part in (*PARTS, "-shm"):
+        database.with_name(database.name + part).unlink(missing_ok=True)
 
 
 def _members(
@@ -205,17 +212,44 @@ def _members(
     return members, max(group.places, *(each.places for each in rosters))
 
 
-def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> None:
+def _recover(
+    group: Group, files: Sequence[Left], chosen: Left, now_ms: int
+) -> Path | None:
+    """Put the recovered file in its place; return where the former one is kept.
+
+    All that needs space on the disk is done before the former file is given up.
+    """
     place = chosen.place
-    if chosen.path != place:
-        for part in (*PARTS, "-shm"):
-            place.with_name(place.name + part).unlink(missing_ok=True)
-        copy_database(chosen.path, place)
-    sync_folder(place.parent)
+    with ExitStack() as undo:
+        kept = _keep(place, undo) if place.exists() else None
+        sync_folder(place.parent)
+        if chosen.path == place:
+            epoch = _take_over(place, group, files, chosen, now_ms)
+            undo.pop_all()
+        else:
+            with TemporaryDirectory(prefix="recovering-", dir=place.parent) as folder:
+                draft = Path(folder) / place.name
+                copy_database(chosen.path, draft)
+                epoch = _take_over(draft, group, files, chosen, now_ms)
+                undo.pop_all()
+                _remove(place)
+                for part in PARTS:
+                    with suppress(FileNotFoundError):
+                        Path(f"{draft}{part}").rename(f"{place}{part}")
+            sync_folder(place.parent)
+    with suppress(marks.NotMarked):  # The replica writes its mark when it starts.
+        marks.write(place, epoch)
+    return kept
+
+
+def _take_over(
+    path: Path, group: Group, files: Sequence[Left], chosen: Left, now_ms: int
+) -> int:
+    """Recover the database at ``path`` in one transaction; return its new epoch."""
     # This host's clock may be behind that of a former recovery.
     former = max(max(file.epoch, marks.read(file.place) or 0) for file in files)
     dbapi = importlib.import_module(library()[0])
-    with closing(dbapi.connect(place, isolation_level=None)) as connection:
+    with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
         cursor.execute("PRAGMA synchronous = FULL")
         cursor.execute("BEGIN IMMEDIATE")
@@ -232,5 +266,6 @@ def _recover(group: Group, files: Sequence[Left], chosen: Left, now_ms: int) -> 
             skip_numbers(inventory, now_ms // 1000)
             renew_items(inventory)
             digest.save(cursor, inventory.objects)
+        epoch = owner.epoch(owner.read(cursor))
         cursor.execute("COMMIT")
-        marks.write(place, owner.epoch(owner.read(cursor)))
+    return epoch
