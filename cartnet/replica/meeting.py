@@ -13,7 +13,7 @@ from cartnet import versions
 from cartnet.limits import HELLO_AGAIN_SECONDS, TICK_SECONDS
 from cartnet.replica.contacts import Contacts
 from cartnet.replica.driver import Outdated
-from cartnet.shop.group import group_id
+from cartnet.shop.group import founding_id
 from cartnet.shop.tables import NotInMemory
 from cartnet.storage.transaction import Write
 from cartnet.wire.hello import Identity, peer_mismatch
@@ -84,7 +84,7 @@ class Meeting:
         """See what is still to be done before the group is whole."""
         if self._identity.group_id is None:
             with suppress(NotInMemory):
-                known = self._storage.glance(group_id)
+                known = self._storage.glance(founding_id)
                 self._identity = msgspec.structs.replace(self._identity, group_id=known)
         self._upgrading.tick()
         if not self._formation.founders:
@@ -135,6 +135,11 @@ class Meeting:
     def unwelcome(self, identity: Identity) -> str | None:
         """Why a member that dials must not come in, None if it may."""
         name, membership = identity.replica, self._membership
+        mine = self.identity()
+        if mine.supersedes(identity) and identity.speaks >= versions.ROSTERS:
+            return None  # The answer fences it, whatever its name and release.
+        if identity.supersedes(mine):
+            return self.mismatch(identity, None)
         known = self.contacts.address(name) or name in self._formation.founders
         if not (known or (identity.address and membership.group.could_name(name))):
             return (
@@ -149,6 +154,8 @@ class Meeting:
         :param name: who was dialled, None where it has dialled.
         """
         mine = self.identity()
+        if identity.supersedes(mine):
+            return self._distrust(identity, name) or self._upgrading.too_old(identity)
         is_namesake = name is None and self.contacts.has_namesake(identity)
         if (identity.founders or mine.founders) and not is_namesake:
             # Files say by now who is who: an address only says where, and may change.
@@ -159,7 +166,31 @@ class Meeting:
                 f"{differs}: names go by the place in `replicas`, so see that no"
                 " host's line lacks the `-` of a removed replica"
             )
+        if mine.epoch and identity.life is None and identity.speaks >= versions.ROSTERS:
+            # Its brief hello: the proof may fence it. The whole hello is checked next.
+            return differs
         return differs or self._upgrading.too_old(identity)
+
+    def _distrust(self, identity: Identity, name: str | None) -> str | None:
+        """Say why a greater epoch must not fence this replica, None if it may.
+
+        Epochs come from clocks, so the hosts that a restore replaced may have the
+        greater one. A restored group shares no file with them, and normally does not
+        have their addresses.
+
+        :param name: who was dialled, None where it has dialled.
+        """
+        formation = self._formation
+        if not formation.epoch or name in self._membership.group.names:
+            return None
+        if {*formation.founders.values()} & {*identity.founders.values()}:
+            return None
+        if name is not None and identity.life is None:
+            return None  # A brief hello names no files; the whole one is checked next.
+        return (
+            f"{identity.replica} belongs to another restore or recovery of group"
+            f" {identity.group}, with a later date: stop the outdated cluster"
+        )
 
     def peer_connected(self, identity: Identity) -> None:
         """A member has dialled this replica."""
@@ -205,7 +236,7 @@ class Meeting:
             self._driver.receive(sender, message)
 
     def _passes_fence(self, identity: Identity) -> bool:
-        """Whether a proven replica is to be met: not across a recovery of the group.
+        """Whether a proven replica is to be met: not across a restore or recovery.
 
         Of two that have data, the one from before it begins anew, by this very hello.
         """
@@ -214,7 +245,8 @@ class Meeting:
             return False
         if formation.founders and identity.epoch > formation.epoch:
             why = Outdated(
-                f"the group was recovered from another file, as {identity.replica} says"
+                "the group was recovered from another file, or restored from a backup,"
+                f" as {identity.replica} says"
             )
             self._driver.stop()
             marked = self._storage.mark(identity.epoch)

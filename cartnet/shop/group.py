@@ -48,6 +48,21 @@ def first_version(tables: Tables) -> int:
     return group.first_version
 
 
+def founding_id(tables: Tables) -> str | None:
+    """Return the id that the group was founded with, which :func:`rename` keeps."""
+    known = group_id(tables)
+    return known and known.partition("_")[0]
+
+
+def rename(tables: Tables, suffix: str) -> None:
+    """Give the group a new id that begins with its founding id.
+
+    Replicas recognise their group by the founding id, so those from before the renaming
+    can still be fenced.
+    """
+    tables.put(replace(_group(tables), group_id=f"{founding_id(tables)}_{suffix}"))
+
+
 def version(tables: Tables) -> int:
     """Return the version of the tables (:mod:`cartnet.versions`)."""
     return _group(tables).version

@@ -37,6 +37,11 @@ def read(database: Path) -> int | None:
         return 0
 
 
+def greatest(folder: Path) -> int:
+    """Return the greatest epoch of all marks in a folder, 0 without any."""
+    return max((read(mark) or 0 for mark in folder.glob(f"*{_SUFFIX}")), default=0)
+
+
 def inherit(database: Path) -> None:
     """Mark a database that is yet to be made, if one of its group beside it is marked.
 

@@ -172,7 +172,7 @@ def save_roster(cursor: Cursor, applied: Roster) -> None:
 
 
 def epoch(meta: dict[str, str]) -> int:
-    """Return which recovery of its group the file goes on from; 0 for none."""
+    """Return the epoch of the last restore or recovery of the file; 0 for none."""
     return int(meta.get("epoch", "0"))
 
 

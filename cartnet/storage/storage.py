@@ -83,10 +83,10 @@ class Recovered:
     :ivar starts: how often a replica has started on it, this time included.
     :ivar lives: of the other members, as they were last met.
     :ivar founders: file ids of the group's first members by name; empty before.
-    :ivar group_id: None until the machine has applied the group's first command.
+    :ivar group_id: the group's founding id; None before its first command is applied.
     :ivar version: of the machine's tables.
     :ivar rosters: the applied one, if one was, and those behind it in the log.
-    :ivar epoch: which recovery of its group it goes on from; 0 for none.
+    :ivar epoch: of the restore or recovery that it goes on from; 0 for none.
     :ivar mark: the epoch of the mark beside it, None without one.
     """
 
@@ -599,7 +599,7 @@ class Storage:
             applied_index=state.applied_index,
             file_id=meta["file_id"],
             founders=owner.founders(meta),
-            group_id=group.group_id(tables),
+            group_id=group.founding_id(tables),
             starts=starts,
             lives=owner.lives(meta),
             rosters=rosters(cursor),

@@ -196,10 +196,10 @@ def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | No
 
 
 def current(files: Sequence[ReplicaFile], chapter: Chapter) -> list[ReplicaFile]:
-    """Return a group's files, but for those that a recovery has given up."""
+    """Return a group's files, but for those that a recovery or restore has given up."""
     epoch = max((file.epoch for file in files), default=0)
     chapter.notes += [
-        f"{file.replica}: the file is from before a recovery, and is left out"
+        f"{file.replica}: the file is from before a recovery or restore: left out"
         for file in files
         if file.epoch < epoch
     ]

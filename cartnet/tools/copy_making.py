@@ -41,6 +41,38 @@ FIRST_TERM: Final = 1
 
 
 @contextmanager
+def writing_to(folder: Path | str) -> Iterator[None]:
+    """Turn a refusal of the disk, such as a lack of space, into a one-line error.
+
+    :param folder: is named in the message.
+    """
+    dbapi = importlib.import_module(library()[0])
+    try:
+        yield
+    except (OSError, dbapi.OperationalError) as error:
+        why = getattr(error, "strerror", None) or error
+        raise ToolError(
+            f"cannot write to {folder}: {why}; nothing was changed"
+        ) from None
+
+
+def new_epoch(
+    data: Path, known: int, now: int, token_bytes: Callable[[int], bytes]
+) -> int:
+    """Return an epoch that fences all former replicas of a shop.
+
+    It is the time in milliseconds, but exceeds every known epoch in case a clock was
+    wrong. Its last digits are random, so that two restores hardly ever get the same.
+
+    :param data: a folder in which former replicas may have left their marks.
+    :param known: the greatest epoch that the source of the files knows.
+    :param now: in Unix seconds.
+    """
+    former = max(known, marks.greatest(data))
+    return max(now * 1000, former + 1) + int.from_bytes(token_bytes(2)) % 1000
+
+
+@contextmanager
 def places(configuration: Configuration) -> Iterator[None]:
     """Keep the places of all replicas' files, where there must be none.
 
@@ -77,7 +109,7 @@ def making(
     dbapi = importlib.import_module(library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
-        first = Owner.of(cluster, group, group.names[0])
+        first = Owner.of(cluster, group, group.name_at(0))
         cursor.execute("BEGIN")
         owner.create(cursor, first, bytes)
         journal.create(cursor)
@@ -99,7 +131,11 @@ def making(
 
 
 def _multiply(
-    path: Path, group: Group, folder: Path, token_bytes: Callable[[int], bytes]
+    path: Path,
+    group: Group,
+    folder: Path,
+    epoch: int,
+    token_bytes: Callable[[int], bytes],
 ) -> None:
     """Put a copy of a group's file into a folder for each replica, with its own id."""
     dbapi = importlib.import_module(library()[0])
@@ -114,6 +150,7 @@ def _multiply(
             owner.save(cursor, "replica", name)
             owner.save(cursor, "file_id", file_id)
             owner.save_founders(cursor, founders)
+            owner.save_epoch(cursor, epoch)
             cursor.execute("COMMIT")  # This syncs the whole file.
 
 
@@ -121,18 +158,23 @@ def put_in_place(
     made: Mapping[Group, Path],
     folder: Path,
     configuration: Configuration,
+    epoch: int,
     token_bytes: Callable[[int], bytes],
     progress: Progress,
 ) -> None:
     """Copy each group's file for its replicas, and move the files to where a cluster
-    starts on them."""
+    starts on them. If one cannot be moved, none stays."""
     for group, path in made.items():
         progress(f"copying {group.name} for its replicas")
-        _multiply(path, group, folder, token_bytes)
+        _multiply(path, group, folder, epoch, token_bytes)
         path.unlink()
-    for name in configuration.topology.names:
-        place = configuration.data / f"{name}.db"
-        # With the epoch of a former group's mark it could never join this one anew.
-        marks.mark_of(place).unlink(missing_ok=True)
-        (folder / place.name).rename(place)
-    sync_folder(configuration.data)
+    files = [configuration.data / f"{name}.db" for name in configuration.topology.names]
+    with ExitStack() as undo:
+        for file in files:
+            (folder / file.name).rename(file)
+            undo.callback(file.unlink)
+        for file in files:
+            # The members of a former group are no concern of this one.
+            marks.mark_of(file).unlink(missing_ok=True)
+        sync_folder(configuration.data)
+        undo.pop_all()

@@ -6,11 +6,10 @@ the files. So each table can be held against what was sent.
 
 from __future__ import annotations
 
-import importlib
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, gettempdir
 from typing import TYPE_CHECKING, Final, Protocol
 
 from cartnet.limits import AHEAD_SECONDS_MIN
@@ -18,7 +17,6 @@ from cartnet.postgresql import bulk
 from cartnet.shop import group as groups
 from cartnet.shop.state import OrderCounts
 from cartnet.storage import digest
-from cartnet.storage.database import library
 from cartnet.storage.lock import Held, kept_still
 from cartnet.tools import copy_making, copy_reading
 from cartnet.tools.check_report import count
@@ -56,7 +54,7 @@ def into_database(configuration: Configuration, target: str, progress: Progress)
         _refuse_shop(database, topology)
     found = present(configuration)
     with (
-        _failing(),
+        copy_making.writing_to(gettempdir()),
         TemporaryDirectory(prefix="cartnet-copy-") as folder,
         ExitStack() as stack,
     ):
@@ -110,7 +108,7 @@ def into_files(
     with shop_in(source, topology):
         pass
     with (
-        _failing(),
+        copy_making.writing_to(configuration.data),
         copy_making.places(configuration),
         TemporaryDirectory(prefix="copying-", dir=configuration.data) as folder,
     ):
@@ -132,8 +130,9 @@ def into_files(
             count_on(shards, copies[topology.inventory.name])
             check_stock(copies[topology.inventory.name])
             done = summary(copies, topology) + (_GOES_ON if goes_on else "")
+        epoch = copy_making.new_epoch(configuration.data, 0, now, token_bytes)
         copy_making.put_in_place(
-            made, Path(folder), configuration, token_bytes, progress
+            made, Path(folder), configuration, epoch, token_bytes, progress
         )
         return done
 
@@ -168,16 +167,6 @@ def _database(target: str, *, writes: bool) -> Iterator[bulk.Database]:
             yield database
     except bulk.Unusable as error:
         raise ToolError(str(error)) from None
-
-
-@contextmanager
-def _failing() -> Iterator[None]:
-    """Say what a disk refuses, for one."""
-    dbapi = importlib.import_module(library()[0])
-    try:
-        yield
-    except (OSError, dbapi.OperationalError) as error:
-        raise ToolError(f"the files cannot be copied: {error}") from None
 
 
 def _runs(files: Iterable[Path]) -> bool:

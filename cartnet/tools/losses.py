@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from cartnet.limits import ENTRIES_LOST_MAX, ORDER_NUMBERS_SKIPPED_MIN, ORDERS_A_DAY_MAX
 from cartnet.shop import catalogue, directory
+from cartnet.shop import group as groups
 from cartnet.shop.commands import AssignShard
 from cartnet.shop.leaving import is_guest
 from cartnet.shop.state import (
@@ -38,14 +39,13 @@ DAY_SECONDS: Final = 24 * 3600
 
 def rename_feed(inventory: GroupCopy, name: str) -> None:
     """Have no cursor of the feed of orders hold any more."""
-    inventory.objects.put(replace(_group(inventory), group_id=name))
+    groups.rename(inventory.objects, name)
 
 
 def skip_places(inventory: GroupCopy) -> None:
     """Have whoever has read lost places of the feed go on with the next that is given.
 
-    A recovery cannot rename the feed: the name is the group's id, and members with
-    another would be turned away, not fenced.
+    A recovery does not rename the feed, so that its readers' cursors stay valid.
     """
     objects = inventory.objects
     counts = objects.get(OrderCounts, 1) or OrderCounts()

@@ -2,14 +2,16 @@
 
 What was done after the backup is lost, and whoever did it may remember. So nothing that
 comes later gets a name of that time: log indexes, and with them orders' ids, go on
-behind a gap, and so do orders' numbers; the feed of orders has a new name.
+behind a gap, and so do orders' numbers; the feed of orders has a new name. The files
+get a new epoch, which fences the replicas of the former cluster.
 """
 
 from __future__ import annotations
 
+import os
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, gettempdir
 from typing import TYPE_CHECKING, Final
 
 from cartnet import versions
@@ -17,6 +19,7 @@ from cartnet.shop import group as groups
 from cartnet.shop import leaving
 from cartnet.shop.state import Account
 from cartnet.storage import applying, digest
+from cartnet.storage.folders import sync_folder
 from cartnet.storage.recovering import behind_gap
 from cartnet.tools import copy_making, losses
 from cartnet.tools.backup_file import opened
@@ -46,6 +49,13 @@ NO_CREDENTIALS: Final = """
 Passwords are not in this backup: every customer has to ask for a new one, programs need
 new tokens, and the operator's password is made anew at the first start."""
 
+CLOCK_BEHIND: Final = """
+Warning: the backup is dated later than this host's clock. If this clock is wrong, set
+it and restore again: otherwise new orders may get the ids of lost ones."""
+
+CLOCK_TOLERANCE_SECONDS: Final = 60
+"""A backup may be dated so far in the future without a warning."""
+
 
 def restore(
     configuration: Configuration,
@@ -58,47 +68,99 @@ def restore(
 
     :param token_bytes: chance, for the files' ids.
     :param now: in Unix seconds.
-    :raises ToolError: there is one already, or the backup is none of this shop.
+    :raises ToolError: there is one already, the backup is none of this shop, or the
+        disk refuses. Nothing of the backup stays behind.
     """
     with opened(path) as backup:
         _check_names(backup, configuration)
-        if configuration.engine is not None:
-            # What it needs is there where a database is.
-            from cartnet.tools.copying import send
-
-            with (
-                TemporaryDirectory(prefix="cartnet-restore-") as empty,
-                _restored(
-                    backup, configuration, Path(empty), progress, token_bytes, now
-                ) as (_, copies, mended),
-            ):
-                done = summary(copies, configuration.topology)
-                send(copies, configuration.topology, configuration.engine, progress)
-        else:
-            with (
-                copy_making.places(configuration),
-                TemporaryDirectory(prefix="restoring-", dir=configuration.data) as data,
-            ):
-                folder = Path(data)
-                with _restored(
-                    backup, configuration, folder, progress, token_bytes, now
-                ) as (made, copies, mended):
-                    done = summary(copies, configuration.topology)
-                copy_making.put_in_place(
-                    made, folder, configuration, token_bytes, progress
-                )
-        _put_pictures(backup, configuration.picture_folder)
-        said = "\n".join([done, *mended]) + NO_SESSIONS
+        into = _into_files if configuration.engine is None else _into_database
+        lines = into(backup, configuration, progress, token_bytes, now)
+        said = "\n".join(lines) + NO_SESSIONS
         if not backup.contents.credentials:
-            return said + NO_CREDENTIALS
-        return said + (CREDENTIALS if configuration.operator_password is None else "")
+            said += NO_CREDENTIALS
+        elif configuration.operator_password is None:
+            said += CREDENTIALS
+        if now < backup.contents.made_at - CLOCK_TOLERANCE_SECONDS:
+            said += CLOCK_BEHIND
+        return said
 
 
-def _put_pictures(backup: Backup, folder: Path) -> None:
-    for name in backup.contents.pictures:
-        data = backup.picture(name)
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_bytes(data)
+def _into_files(
+    backup: Backup,
+    configuration: Configuration,
+    progress: Progress,
+    token_bytes: Callable[[int], bytes],
+    now: int,
+) -> list[str]:
+    """Make the files of all replicas; return the lines of the report."""
+    data = configuration.data
+    with (
+        copy_making.writing_to(data),
+        copy_making.places(configuration),
+        _pictures(backup, configuration.picture_folder),
+        TemporaryDirectory(prefix="restoring-", dir=data) as temporary,
+    ):
+        folder = Path(temporary)
+        restored = _restored(backup, configuration, folder, progress, token_bytes, now)
+        with restored as (made, copies, mended):
+            done = summary(copies, configuration.topology)
+        epoch = copy_making.new_epoch(data, backup.contents.epoch, now, token_bytes)
+        copy_making.put_in_place(
+            made, folder, configuration, epoch, token_bytes, progress
+        )
+    return [done, *mended]
+
+
+def _into_database(
+    backup: Backup,
+    configuration: Configuration,
+    progress: Progress,
+    token_bytes: Callable[[int], bytes],
+    now: int,
+) -> list[str]:
+    """Fill an empty database; return the lines of the report."""
+    try:
+        from cartnet.tools.copying import send
+    except ImportError as error:
+        raise ToolError(
+            f"[cluster] engine needs what is not installed ({error}): run"
+            " pip install '.[postgresql]' in the checkout of cartnet"
+        ) from None
+    assert configuration.engine is not None
+    with (
+        _pictures(backup, configuration.picture_folder),
+        copy_making.writing_to(gettempdir()),
+        TemporaryDirectory(prefix="cartnet-restore-") as temporary,
+        _restored(
+            backup, configuration, Path(temporary), progress, token_bytes, now
+        ) as (_, copies, mended),
+    ):
+        done = summary(copies, configuration.topology)
+        send(copies, configuration.topology, configuration.engine, progress)
+    return [done, *mended]
+
+
+@contextmanager
+def _pictures(backup: Backup, folder: Path) -> Iterator[None]:
+    """Write the pictures that a folder lacks, and remove them if the block fails."""
+    with ExitStack() as undo:
+        with copy_making.writing_to(folder):
+            for name in backup.contents.pictures:
+                data, path = backup.picture(name), folder / name
+                if path.exists() and path.read_bytes() == data:
+                    continue
+                if not folder.exists():
+                    folder.mkdir(parents=True)
+                    undo.callback(folder.rmdir)
+                undo.callback(path.unlink, missing_ok=True)
+                with path.open("wb") as file:
+                    file.write(data)
+                    file.flush()
+                    os.fsync(file.fileno())
+            if backup.contents.pictures:
+                sync_folder(folder)
+        yield
+        undo.pop_all()
 
 
 def _check_names(backup: Backup, configuration: Configuration) -> None:

@@ -70,11 +70,11 @@ class Identity(
         empty before.
     :ivar met: the file ids, by replica name, of the other members that have answered
         its own dials since it started; empty once it says who the founders are.
-    :ivar group_id: the group's random id, null until it has applied that.
+    :ivar group_id: the group's founding id, null until it has applied that.
     :ivar leads: whether it leads its group.
     :ivar address: where it listens, once its group has changed its members or it is to
         join one: the other side may never have heard of it.
-    :ivar epoch: which recovery of its group it goes on from; 0 for none.
+    :ivar epoch: of the restore or recovery that it goes on from; 0 for none.
     :ivar speaks: of the other side, the newest version that it speaks; its challenge
         says it, so nobody puts it here before sending.
     """
@@ -102,11 +102,25 @@ class Identity(
             self if version >= versions.ROSTERS else replace(self, address="", epoch=0)
         )
 
-    @property
-    def brief(self) -> Identity:
-        """As much of it as anybody may know."""
+    def supersedes(self, other: Identity) -> bool:
+        """Whether ``other`` has this group's data from before a restore or recovery."""
+        ids = {self.group_id, other.group_id} - {None}
+        same_group = self.group == other.group and len(ids) <= 1
+        return same_group and bool(other.founders) and self.epoch > other.epoch
+
+    def brief_for(self, dialer: Identity) -> Identity:
+        """Return the part that a dialer gets before it has proved itself.
+
+        A superseded replica is told the epoch, so that it completes the handshake even
+        if it expected another name at this address.
+        """
         return Identity(
-            self.cluster, self.replica, self.purpose, self.group, leads=self.leads
+            self.cluster,
+            self.replica,
+            self.purpose,
+            self.group,
+            leads=self.leads,
+            epoch=self.epoch if self.supersedes(dialer) else 0,
         )
 
     @property
@@ -221,7 +235,7 @@ class Handshake:
             self._meet(theirs)
             self._lines["dialer"] = line
             whole = theirs.purpose == "peer" and not _takes_more(theirs)
-            return self._say_hello(mine if whole else mine.brief)
+            return self._say_hello(mine if whole else mine.brief_for(theirs))
         # What is not said yet is taken for granted until it is.
         brief = _takes_more(theirs)
         self._meet(replace(theirs, members=mine.members) if brief else theirs)

@@ -18,6 +18,7 @@ from cartnet.errors import Refused
 from cartnet.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
 from cartnet.replica.copies import Copies
 from cartnet.shop.inventory_commands import PlaceEvents, TakeBack
+from cartnet.storage import marks
 from cartnet.tools import check
 from cartnet.tools.backing_up import in_order
 from cartnet.tools.backup_file import Writer, written
@@ -51,10 +52,13 @@ class RestoringTests(SynchronousTestCase):
         self.there = Configuration(elsewhere(), data=self.folder / "there")
         self.there.data.mkdir()
 
-    def back_up(self, *, credentials: bool = True, shops: bool = False) -> None:
+    def back_up(
+        self, *, credentials: bool = True, shops: bool = False, epoch: int = 0
+    ) -> None:
         """:param shops: Ann orders something once her shard has been copied."""
         with written(self.backup) as archive:
             writer = Writer(archive, credentials=credentials)
+            writer.epoch = epoch
             for group in in_order(topology()):
                 if shops and group.kind == "inventory":
                     self.files.checkout("ann", "s1", "later")
@@ -139,7 +143,7 @@ class RestoringTests(SynchronousTestCase):
         self.restore()
 
         ((feed,),) = self.rows("it0", "SELECT group_id FROM machine")
-        self.assertNotEqual(feed, "id-of-it")
+        self.assertRegex(feed, "^id-of-it_[0-9a-f]{16}$")
         ((shard,),) = self.rows("s1r0", "SELECT group_id FROM machine")
         self.assertEqual(shard, "id-of-s1")
         ((numbers,),) = self.rows("it0", "SELECT numbers FROM order_counts")
@@ -158,6 +162,36 @@ class RestoringTests(SynchronousTestCase):
 
         self.assertGreater(names[1][0], names[0][0] + 60 * 10_000)
         self.assertGreater(names[1][1], names[0][1] + 60)
+
+    def epoch(self) -> int:
+        """Return the epoch that all restored files have."""
+        query = "SELECT value FROM meta WHERE key = 'epoch'"
+        names = self.there.topology.names
+        ((epoch,),) = {row for name in names for row in self.rows(name, query)}
+        return int(epoch)
+
+    def test_epoch_is_the_time(self) -> None:
+        """So a later restore or recovery outranks this one."""
+        self.back_up()
+        self.assertNotIn("clock", self.restore(later=60))
+        self.assertEqual(self.epoch() // 1000, NOW + 60)
+
+    def test_epoch_exceeds_that_of_the_backup(self) -> None:
+        """The clock was ahead when the former shop was recovered."""
+        self.back_up(epoch=2_000 * NOW)
+        self.restore()
+        self.assertGreater(self.epoch(), 2_000 * NOW)
+
+    def test_epoch_exceeds_former_marks(self) -> None:
+        """The former shop was recovered after the backup, with a clock ahead."""
+        self.back_up()
+        marks.write(self.there.data / "s1r3.db", 2_000 * NOW)
+        self.restore()
+        self.assertGreater(self.epoch(), 2_000 * NOW)
+
+    def test_clock_behind_the_backup(self) -> None:
+        self.back_up()
+        self.assertIn("dated later than this host's clock", self.restore(later=-3600))
 
     def test_number_of_a_pending_order(self) -> None:
         """The lost shop may have given the next one to somebody else."""

@@ -1,0 +1,288 @@
+"""Hosts of a former cluster start again after the shop was restored without them."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from cartnet.tools.restoring import restore
+from cartnet.topology.configuration import load
+from tests.released import FIRST, LATEST, source
+from tests.system.clusters import TROUBLE, Cluster, free_ports
+from tests.system.customers import Customer
+from tests.system.waiting import eventually
+
+GROUPS = {"lb": 3, "s1": 3, "it": 3}
+STEMS = {"lb": "lb", "s1": "s1r", "it": "it"}
+BACKUP = "shop.backup"
+HOUR = 3600
+
+
+class Hosts:
+    """Hosts on loopback, each with one process that runs a replica of every group.
+
+    :ivar line: the hosts in the order of each group's ``replicas``; ``-`` is vacant.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self._options: dict[str, list[str]] = {}
+        self._addresses = {
+            (host, group): f"127.0.0.1:{port}"
+            for group in GROUPS
+            for host, port in zip("abcde", free_ports(5), strict=True)
+        }
+        self.configure("abc")
+
+    def configure(self, line: str) -> None:
+        """Write the configuration that hosts get from their next start on."""
+        self.line = line
+        self.cluster.addresses = {
+            f"{STEMS[group]}{place}": self._addresses[host, group]
+            for group in GROUPS
+            for place, host in enumerate(line)
+            if host != "-"
+        }
+        self.cluster.configure(places=len(line))
+
+    @property
+    def members(self) -> str:
+        return self.line.replace("-", "")
+
+    def replicas(self, host: str) -> list[str]:
+        return [f"{stem}{self.line.index(host)}" for stem in STEMS.values()]
+
+    def data(self, host: str) -> Path:
+        return self.cluster.folder / host
+
+    def address(self, host: str, group: str) -> str:
+        return self._addresses[host, group]
+
+    def start(self, hosts: str) -> None:
+        """Give hosts the present configuration, and start them."""
+        folder = self.cluster.folder
+        for host in hosts:
+            shutil.copy(folder / "cartnet.ini", folder / f"{host}.ini")
+            self._options[host] = [f"--replica={one}" for one in self.replicas(host)]
+        self.start_again(hosts)
+
+    def start_again(self, hosts: str) -> None:
+        """Start hosts with the configuration that they had last."""
+        for host in hosts:
+            self.cluster.start(
+                host,
+                *self._options[host],
+                f"--config={host}.ini",
+                f"--data={host}",
+                f"--logs={host}",
+                *([] if host == "b" else ["--admin=none"]),
+            )
+
+    def replace_a_by_d(self) -> None:
+        """Follow the recipe of docs/members.md, at the admin line of host b."""
+        for group in GROUPS:
+            self._insist(f"add-replica {group} {self.address('d', group)}", "added")
+        self.configure("abcd")
+        self.start("d")
+        for name in self.replicas("d"):
+            self.cluster.wait_until_listed(name, r"alive +(follower|leader)")
+        for name in self.replicas("a"):
+            self._insist(f"remove-replica {name}", "removed")
+        self.cluster.kill("a")
+        self.configure("-bcd")
+
+    def _insist(self, command: str, answer: str) -> None:
+        eventually(lambda: answer in self.cluster.do(command), command)
+
+    def tool(self, *arguments: str) -> str:
+        done = self.cluster.tool(*arguments)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def restore(self, line: str, *, only: str = "", clock: int = 0) -> None:
+        """Restore the backup for the hosts of ``line``, and hand their files out.
+
+        :param only: the hosts that get their files, if not all.
+        :param clock: by how many seconds the restoring host's clock is ahead.
+        """
+        self.configure(line)
+        folder = self.cluster.folder
+        configuration = replace(load(folder / "cartnet.ini"), data=folder / "restored")
+        now = int(time.time()) + clock
+        restore(configuration, folder / BACKUP, lambda step: None, os.urandom, now)
+        self.hand_out(only or self.members)
+
+    def hand_out(self, hosts: str) -> None:
+        """Replace the data folders of hosts by their restored files."""
+        for host in hosts:
+            shutil.rmtree(self.data(host), ignore_errors=True)
+            self.data(host).mkdir()
+            for name in self.replicas(host):
+                file = self.cluster.folder / "restored" / f"{name}.db"
+                file.rename(self.data(host) / file.name)
+
+    def set_aside(self, host: str) -> int:
+        """Count the files that a host has set aside."""
+        return len(list(self.data(host).glob("*.db.set-aside-1")))
+
+
+@pytest.fixture
+def hosts(tmp_path: Path) -> Iterator[Hosts]:
+    cluster = Cluster(tmp_path, GROUPS)
+    try:
+        yield Hosts(cluster)
+    finally:
+        cluster.end()
+    for log in tmp_path.glob("?/*.log"):
+        assert not TROUBLE.findall(log.read_text()), log
+
+
+def buy(customer: Customer) -> str:
+    customer.call("add_to_cart", {"item": "A", "quantity": 1})
+    return str(customer.call("checkout")["id"])
+
+
+def sell(hosts: Hosts, user: str) -> dict[str, str]:
+    """Start all hosts, and let a new customer buy; return the order by its user."""
+    hosts.start("".join(set(hosts.members) - set(hosts.cluster.processes)))
+    hosts.cluster.wait_until_serving()
+    with Customer(user, hosts.cluster.balancers) as customer:
+        customer.enter()
+        return {user: buy(customer)}
+
+
+def check_orders(hosts: Hosts, orders: dict[str, str]) -> None:
+    """Check that the restored shop has its files and these orders, and still sells."""
+    assert not any(map(hosts.set_aside, hosts.members))
+    for user, order in orders.items():
+        with Customer(user, hosts.cluster.balancers) as customer:
+            customer.log_in()
+            assert [each["id"] for each in customer.orders()] == [order]
+            assert customer.call("get_order", {"order": order})["id"] == order
+            buy(customer)
+
+
+def wait_until_fenced(hosts: Hosts, old: str) -> None:
+    eventually(
+        lambda: all(hosts.set_aside(host) == len(GROUPS) for host in old),
+        "the old hosts have set their files aside",
+    )
+
+
+def wait_until_refused(hosts: Hosts, host: str, reason: str) -> None:
+    """Wait until each replica of a host has logged that it turned somebody away."""
+    logs = [hosts.data(host) / f"{name}.log" for name in hosts.replicas(host)]
+    eventually(lambda: all(reason in log.read_text() for log in logs), reason)
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["---d", "d", "ade"],
+    ids=["same name", "new name", "names of the old hosts"],
+)
+def test_after_a_recovery(hosts: Hosts, line: str) -> None:
+    """Two of three hosts are lost, and return after a recovery and a restore."""
+    orders = sell(hosts, "ada")
+    hosts.replace_a_by_d()
+    # The restart raises the terms above those of a restored group.
+    hosts.cluster.kill(*"bcd")
+    hosts.start("bcd")
+    hosts.cluster.wait_until_serving()
+    for group in GROUPS:
+        hosts.cluster.wait_until_caught_up(group)
+    hosts.cluster.kill(*"bcd")
+    for group in GROUPS:
+        hosts.tool("recover", "--data=d", "--yes", group)
+    hosts.tool("backup", "--data=d", "--with-credentials", BACKUP)
+    hosts.restore(line)
+    orders |= sell(hosts, "bob")
+
+    hosts.start_again("bc")
+
+    wait_until_fenced(hosts, "bc")
+    check_orders(hosts, orders)
+
+
+@pytest.mark.standard
+def test_hosts_of_the_latest_release(hosts: Hosts) -> None:
+    """They cannot join the restored groups, but they are fenced all the same."""
+    released = {"PYTHONPATH": str(source(LATEST))}
+    hosts.cluster.environment = released
+    orders = sell(hosts, "ada")
+    hosts.tool("backup", "--with-credentials", BACKUP)
+    hosts.cluster.kill(*"abc")
+    hosts.cluster.environment = {}
+    hosts.restore("a")
+    orders |= sell(hosts, "bob")
+
+    hosts.cluster.environment = released
+    hosts.start_again("bc")
+
+    wait_until_fenced(hosts, "bc")
+    check_orders(hosts, orders)
+
+
+def test_hosts_of_the_first_release(hosts: Hosts) -> None:
+    """They know no epochs, so they are turned away."""
+    released = {"PYTHONPATH": str(source(FIRST))}
+    hosts.cluster.environment = released
+    orders = sell(hosts, "ada")
+    hosts.cluster.kill(*"abc")
+    hosts.cluster.environment = {}
+    for file in hosts.data("b").glob("*.db*"):
+        shutil.copy(file, hosts.data("a"))
+    hosts.tool("backup", "--data=a", "--with-credentials", BACKUP)
+    hosts.restore("ade")
+    orders |= sell(hosts, "bob")
+
+    hosts.cluster.environment = released
+    hosts.start_again("bc")
+
+    wait_until_refused(hosts, "a", "has other members")
+    check_orders(hosts, orders)
+
+
+def test_old_majority_at_the_addresses_of_members(hosts: Hosts) -> None:
+    """Two hosts did not get their restored files, and serve the former shop until the
+    third one starts."""
+    orders = sell(hosts, "ada")
+    hosts.tool("backup", "--with-credentials", BACKUP)
+    hosts.cluster.kill("a")
+    hosts.restore("abc", only="a")
+    hosts.cluster.wait_until_serving()
+
+    hosts.start("a")
+
+    wait_until_fenced(hosts, "bc")
+    assert not any(map(hosts.cluster.leader, GROUPS))
+    hosts.cluster.kill(*"bc")
+    hosts.hand_out("bc")
+    orders |= sell(hosts, "bob")
+    check_orders(hosts, orders)
+
+
+@pytest.mark.parametrize("first", [-HOUR, HOUR], ids=["right clocks", "wrong clock"])
+def test_same_backup_twice(hosts: Hosts, first: int) -> None:
+    """The second restore survives the hosts of the first, even with an earlier date."""
+    orders = sell(hosts, "ada")
+    hosts.tool("backup", "--with-credentials", BACKUP)
+    hosts.cluster.kill(*"abc")
+    hosts.restore("abc", clock=first)
+    sell(hosts, "lost")
+    hosts.cluster.kill(*"abc")
+    hosts.restore("a")
+    orders |= sell(hosts, "bob")
+
+    hosts.start_again("bc")
+
+    if first < 0:
+        wait_until_fenced(hosts, "bc")
+    else:
+        wait_until_refused(hosts, "a", "belongs to another restore")
+    check_orders(hosts, orders)

@@ -1,0 +1,67 @@
+"""``restore`` and ``recover`` on a full disk: one clear line, and nothing half made."""
+
+from __future__ import annotations
+
+import os
+import re
+from functools import partial
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from cartnet import versions
+from cartnet.consensus.messages import Upgrade
+from cartnet.console.pictures import stem_of
+from cartnet.tools import backing_up, recover
+from cartnet.tools.restoring import restore
+from cartnet.topology.configuration import Configuration
+from tests.tools.cluster_files import ClusterFiles, GroupFiles, topology
+from tests.tools.small_disk import quiet, refusals
+from tests.tools.test_restoring import NOW, elsewhere
+
+pytestmark = pytest.mark.full
+
+NO_SPACE = re.compile("No space left on device|disk is full|disk I/O error")
+
+
+def test_restore(tmp_path: Path) -> None:
+    here = Configuration(topology(), data=tmp_path / "here")
+    here.picture_folder.mkdir(parents=True)
+    picture = b"\x89PNG\r\n\x1a\n" + bytes(100_000)
+    (here.picture_folder / f"{stem_of(picture)}.png").write_bytes(picture)
+    ClusterFiles(here.data).close()
+    backup = tmp_path / "shop.backup"
+    backing_up.run(here, backup, quiet, quiet, credentials=True, files=True)
+    there = Configuration(elsewhere(), data=tmp_path / "there")
+    there.data.mkdir()
+
+    said = refusals(there.data, partial(restore, there, backup, quiet, os.urandom, NOW))
+
+    assert any("cannot write to" in line and "pictures" in line for line in said)
+    assert any("disk is full; nothing was changed" in line for line in said)
+    for line in said:
+        assert NO_SPACE.search(line)
+        assert str(there.data) in line
+
+
+def run_recover(configuration: Configuration, source: str) -> None:
+    group = configuration.topology.group("s1")
+    list(recover.run(configuration, group, source, lambda: True, quiet, 1000 * NOW))
+
+
+@pytest.mark.parametrize("source", ["s1r0.db", "s1r0.db.set-aside-1"])
+def test_recover(tmp_path: Path, source: str) -> None:
+    configuration = Configuration(topology(), data=tmp_path / "here")
+    data = configuration.data
+    data.mkdir()
+    files = GroupFiles(data, topology().group("s1"))
+    files.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
+    files.close()
+    (data / "s1r0.db.set-aside-1").write_bytes((data / "s1r0.db").read_bytes())
+
+    said = refusals(data, partial(run_recover, configuration, source))
+
+    assert said
+    for line in said:
+        assert NO_SPACE.search(line)
