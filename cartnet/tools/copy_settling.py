@@ -28,6 +28,7 @@ from cartnet.shop.state import (
     RefusedTake,
     Return,
     Taking,
+    UndeliveredMail,
 )
 
 if TYPE_CHECKING:
@@ -136,6 +137,8 @@ def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> Non
             objects.put(Places(*left))
     for receiver in objects.select(Receiver, "place > ?", end):
         objects.put(replace(receiver, place=end))
+    for mail in objects.select(UndeliveredMail, "place > ?", end):
+        objects.remove(mail)
     for shard_id in events:
         known = objects.get(FinishedOrders, shard_id)
         (placed,) = inventory.column(

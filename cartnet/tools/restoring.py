@@ -30,8 +30,9 @@ from cartnet.tools.failure import ToolError
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
+    from cartnet.backups.format import GroupPart
     from cartnet.seams import Cursor
-    from cartnet.tools.backup_file import Backup, GroupPart
+    from cartnet.tools.backup_file import Backup
     from cartnet.tools.check_report import Progress
     from cartnet.tools.copy_group import GroupCopy
     from cartnet.topology.configuration import Configuration
