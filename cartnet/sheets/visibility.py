@@ -48,6 +48,7 @@ class Visibility:
         self.errors: list[Remark] = []
         self._head = head
         self._platform = head.platform
+        self._unknown_word = ""
         self._own_flags: dict[int, bool | None] = {}
         self._noted: dict[str, list[str]] = defaultdict(list)
         parents: dict[int, list[Product]] = defaultdict(list)
@@ -120,8 +121,10 @@ class Visibility:
         if word and word not in (*self._platform.listed, *self._platform.unlisted):
             # Magento translates these words, so an unknown one is not an error.
             title = self._head.titles["listing"]
-            cell = quoted(product.said["listing"])
-            text = f"{title}: {cell} was not understood and does not hide these items"
+            self._unknown_word = self._unknown_word or quoted(product.said["listing"])
+            text = (
+                f"Unknown words in {title}, such as {self._unknown_word}, are ignored"
+            )
             self._noted[text].append(item.id)
         return word in self._platform.unlisted
 

@@ -56,8 +56,8 @@ def sheets_of(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]
         raise Unreadable("it is protected by a password: save it without one") from None
     except python_calamine.CalamineError as error:
         raise Unreadable(
-            f"it is no workbook of Excel or LibreOffice that can be read ({error}):"
-            " save it as CSV"
+            f"it is no workbook of Excel or LibreOffice that can be read ({error});"
+            " it may be damaged or span too many cells: save its table as CSV"
         ) from None
 
 

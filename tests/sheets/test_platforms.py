@@ -245,7 +245,7 @@ def test_doubtful_visibility_is_reported() -> None:
     assert "sells them only by link: wax" in notices(woocommerce)
     assert "no parent row was found: nib" in notices(woocommerce)
     assert "ink" in prices(magento)
-    assert '"Katalog, Suche" was not understood' in notices(magento)
+    assert 'such as "Katalog, Suche", are ignored: ink' in notices(magento)
     assert "without a parent in the file: cap" in notices(magento)
 
 
