@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final, assert_never
@@ -130,7 +131,9 @@ class Visibility:
 
 
 def _word(product: Product, role: str) -> str:
-    return product.said.get(role, "").casefold().removesuffix(".0")
+    """Return a cell in lower case, with ``1.00`` as ``1``."""
+    text = unicodedata.normalize("NFKC", product.said.get(role, ""))
+    return re.sub(r"[.,]0+$", "", text.casefold())
 
 
 def _any_of(flags: list[bool | None]) -> bool | None:

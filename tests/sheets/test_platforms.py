@@ -57,7 +57,7 @@ EXPORTS = {
         "Magento",
         "sku,_store,_attribute_set,_type,name,price,status,visibility\n"
         "ink,,Default,simple,Ink,48,1,4\n"
-        "wax,,Default,simple,Wax,7,2,4\n",
+        "wax,,Default,simple,Wax,7,2.0000,4\n",
         {"ink": 4800},
         {"wax": 700},
     ),

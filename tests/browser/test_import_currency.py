@@ -1,0 +1,71 @@
+"""Importing another platform's export into a shop that has a currency."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+from tests.browser.operating import open_page
+from tests.browser.visits import Shop, violations, visiting
+from tests.system.clusters import running
+
+MEDUSA = """\
+Product Handle,Product Title,Product Status,Variant SKU,Variant Price {},\
+Variant Price USD
+ink,Ink,published,{}-ink,8,9
+wax,Wax,draft,{}-wax,6,7
+"""
+
+
+@pytest.fixture(scope="module")
+def euro_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
+    folder = tmp_path_factory.mktemp("currency") / "cluster"
+    groups = {"lb": 1, "s1": 1, "it": 1}
+    extra = "[shop]\ncurrency = EUR\n"
+    with running(folder, groups, console=True, extra=extra) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield Shop(cluster, operator)
+
+
+def test_page_asks_before_using_another_currency(
+    chromium: Browser, euro_shop: Shop
+) -> None:
+    content = MEDUSA.format("DKK", "page", "page").encode()
+    with visiting(chromium, euro_shop.cluster) as visits:
+        page = open_page(visits, euro_shop, "import")
+        page.locator("#view input[type=file]").first.set_input_files(
+            {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
+        )
+        expect(page.get_by_role("alert").last).to_contain_text("the shop sells in EUR")
+
+        page.get_by_role("button", name="Use these amounts unconverted").click()
+
+        expect(page.get_by_text("Hidden, so not for sale: page-wax")).to_be_visible()
+        expect(page.get_by_role("row", name="Wax")).to_contain_text("Hidden")
+        expect(page.get_by_role("row", name="Ink")).not_to_contain_text("Hidden")
+        assert violations(page) == []
+        page.get_by_role("button", name="Import 2 items").click()
+        expect(page.get_by_role("link", name="See them")).to_be_visible()
+    assert euro_shop.price("page-ink") == 900
+
+
+@pytest.mark.standard
+@pytest.mark.parametrize("route", ["balancer", "console"])
+def test_command_line_uses_the_shops_currency(route: str, euro_shop: Shop) -> None:
+    cluster = euro_shop.cluster
+    (cluster.folder / "products.csv").write_text(MEDUSA.format("EUR", route, route))
+    url = ["--url", f"http://127.0.0.1:{cluster.console_port}"]
+
+    done = cluster.tool(
+        "import-catalog", *(url if route == "console" else []), "products.csv"
+    )
+
+    assert (done.returncode, done.stderr) == (0, "")
+    assert f"Hidden, so not for sale: {route}-wax" in done.stdout
+    items = euro_shop.operator.call("get_inventory")["items"]
+    for_sale = {item["id"]: item["price"] for item in items if not item.get("hidden")}
+    assert for_sale[f"{route}-ink"] == 800
+    assert f"{route}-wax" not in for_sale
