@@ -33,6 +33,7 @@ Read in this order::
     carts.py      live carts: a shard's, with names and prices
     observer.py   watches the cluster, and tells those who watch it here
     groups.py     what the replicas of a group say, put together
+    upkeep.py     the backups and certificates of all processes, merged
     timeline.py   what has happened to the cluster
     history.py    what charts and timeline have shown, kept in files
     light.py      whether stock is conserved

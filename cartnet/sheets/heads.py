@@ -95,7 +95,8 @@ def find_head(
     if best is None:
         return None, chain(top, rows)
     for name, title in wanted.items():
-        if title and not _same(title, best.titles.get(name, "")):
+        used = (each for role, each in best.titles.items() if FIELD_OF[role] == name)
+        if title and not any(_same(title, each) for each in used):
             there = ", ".join([*best.titles.values(), *best.left_out])
             raise Unreadable(f"there is no column {quoted(title)}; there are: {there}")
     return best, chain((each for each in top if each[0] > best.row), rows)
@@ -106,7 +107,9 @@ def _head(
 ) -> Head:
     titles = ["" if isinstance(cell, Decimal) else _title(cell) for cell in row]
     roles = [role_of(title) for title in titles]
-    platform = recognise(spellings(titles), set(_candidates(titles, roles, wanted)))
+    # Ignoring the visibility columns does not change where the file comes from.
+    overrides = {name: title for name, title in wanted.items() if name != "hidden"}
+    platform = recognise(spellings(titles), set(_candidates(titles, roles, overrides)))
     for place, title in enumerate(titles):
         for role, pattern in platform.columns.items():
             known = roles[place]
@@ -137,13 +140,16 @@ def _candidates(
 ) -> dict[str, dict[int, int]]:
     """Return, for each role, the rank of every column that could fill it, by place."""
     candidates: dict[str, dict[int, int]] = {}
-    for place, (title, found) in enumerate(zip(titles, roles, strict=True)):
+    for place, (title, known) in enumerate(zip(titles, roles, strict=True)):
+        found = known
         # A currency column also applies to a price column that the owner has named.
         if found and found[0] != "currency" and FIELD_OF[found[0]] in wanted:
             found = None
         for name, each in wanted.items():
             if _same(each, title):
-                found = name, 0
+                # Naming a column such as Visible must not invert its meaning.
+                keeps_role = known and name == FIELD_OF[known[0]] == "hidden"
+                found = known if keeps_role else (name, 0)
         if found is not None:
             candidates.setdefault(found[0], {})[place] = found[1]
     return candidates

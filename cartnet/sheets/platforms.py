@@ -155,8 +155,8 @@ PLATFORMS: Final = (
     ),
     Platform(
         "Wix",
-        ("handleid|fieldtype", "handle|fieldtype"),
-        columns={"kind": "fieldtype"},
+        ("handleid|fieldtype", "handle|fieldtype", "handle id|field type"),
+        columns={"kind": "field ?type"},
         parent_link="position",
     ),
     Platform(

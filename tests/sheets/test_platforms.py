@@ -235,6 +235,14 @@ def test_unknown_visibility_is_an_error_that_names_its_column() -> None:
     assert len(prices(read_text(text, columns="hidden="))) == 5
 
 
+def test_owner_chooses_the_visibility_column() -> None:
+    named = read_text(WOOCOMMERCE, columns="hidden=Published")
+    ignored = read_text(WOOCOMMERCE, columns="hidden=")
+
+    assert list(prices(named)) == ["ink-r"]
+    assert list(prices(ignored)) == ["pen-f", "pad-4", "ink-r", "ink-b"]
+
+
 def test_doubtful_visibility_is_reported() -> None:
     woocommerce = read_text(
         WOOCOMMERCE + "8,simple,wax,Wax,1,hidden,7,\n9,variation,nib,Nib,1,,3,gone\n"
