@@ -24,7 +24,7 @@ export class Upkeep {
     this.details = h("details", { class: "certificates" },
       h("summary", { class: "small" }, "All certificates"), this.list);
     this.certificateLight.text.after(this.details);
-    this.element = h("section", { class: "card lights", "aria-label": "Backups and certificates" },
+    this.element = h("section", { class: "card", "aria-label": "Backups and certificates" },
       this.backupLight.element, this.certificateLight.element);
     this.notice = h("section", { "aria-labelledby": "upkeep-title", hidden: true });
   }
