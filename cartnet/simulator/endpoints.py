@@ -37,7 +37,7 @@ class SimulatedNetwork(Links):
     def __init__(
         self,
         clock: SimulatedClock,
-        random: Random,
+        random: Callable[[str], Random],
         trace: Callable[[str, str, bytes], None],
         new_link: Callable[[], Link] = Link,
     ) -> None:

@@ -26,6 +26,8 @@ class Link:
     :ivar loss: how likely a write is lost whole: for protocols of one line a write.
     :ivar lost: what those begin with that may be; by default, whatever is sent.
     :ivar split: how likely a write arrives in two pieces.
+    :ivar random: the link's own random stream, so that traffic on other links does not
+        change its delays, losses and splits. :meth:`Links.link` sets it.
     """
 
     delay_min: float = 0.000_2
@@ -35,11 +37,13 @@ class Link:
     split: float = 0.02
     cut: Cut | None = None
     held: deque[Callable[[], None]] = field(default_factory=deque)
+    random: Random = field(init=False, repr=False, compare=False)
 
 
 class Links:
     """What carries bytes between the hosts, and knows nothing of connections.
 
+    :param random: returns the random stream of the given name.
     :ivar trace: told of all that arrives: from, to, bytes.
     :ivar writes: how many there were; ``writes_lost`` of them never arrive.
     :ivar processes: those of the hosts; one that sleeps is given nothing.
@@ -54,18 +58,18 @@ class Links:
     def __init__(
         self,
         clock: SimulatedClock,
-        random: Random,
+        random: Callable[[str], Random],
         trace: Callable[[str, str, bytes], None],
         new_link: Callable[[], Link] = Link,
     ) -> None:
         self.clock = clock
-        self.random = random
         self.trace = trace
         self.writes = self.writes_lost = 0
         self.user_timeout: float | None = None
         self.heals = 0
         self.processes: dict[str, Process] = {}
         self.before_write: dict[str, dict[Callable[[bytes], None], None]] = {}
+        self._random = random
         self._new_link = new_link
         self._links: dict[tuple[str, str], Link] = {}
 
@@ -74,6 +78,7 @@ class Links:
         found = self._links.get((source, target))
         if found is None:
             found = self._links[source, target] = self._new_link()
+            found.random = self._random(f"link from {source} to {target}")
         return found
 
     def cut(
@@ -120,7 +125,7 @@ class Links:
         return link.cut == "lost" or (
             link.loss > 0
             and data.startswith(link.lost)
-            and self.random.random() < link.loss
+            and link.random.random() < link.loss
         )
 
     def holds(self, one: str, other: str) -> bool:
@@ -134,5 +139,5 @@ class Links:
         if link.cut is not None:
             link.held.append(lambda: self.carry(source, target, arrive))
             return
-        delay = link.delay_min + link.delay_mean * self.random.expovariate(1)
+        delay = link.delay_min + link.delay_mean * link.random.expovariate(1)
         self.clock.callLater(delay, arrive)

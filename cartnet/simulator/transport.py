@@ -97,9 +97,9 @@ class Transport:
         if self.spoil is not None:
             spoil, self.spoil = self.spoil, None
             data = spoil(self, data)
-        split = network.link(self.local, self.remote).split
-        if len(data) > 1 and network.random.random() < split:
-            middle = network.random.randrange(1, len(data))
+        link = network.link(self.local, self.remote)
+        if len(data) > 1 and link.random.random() < link.split:
+            middle = link.random.randrange(1, len(data))
             self._send(data[:middle])
             data = data[middle:]
         self._send(data)

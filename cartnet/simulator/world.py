@@ -40,7 +40,7 @@ class World:
         self.heard: list[Callable[[str, str, bytes], None]] = []
         self._history = hashlib.sha256()
         self.network = SimulatedNetwork(
-            self.clock, self.random("network"), self._arrived, new_link
+            self.clock, self.random, self._arrived, new_link
         )
 
     def random(self, purpose: str) -> Random:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from twisted.internet import error
 from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IAddress, IPushProducer
@@ -15,6 +16,8 @@ from zope.interface import implementer
 
 from cartnet.simulator.network import Link
 from cartnet.simulator.world import World
+
+pytestmark = pytest.mark.standard
 
 
 class Recorder(Protocol):
@@ -422,3 +425,35 @@ class DelayTests(SynchronousTestCase):
 
         self.successResultOf(dialled)
         self.assertEqual(len(factory.made), 1)
+
+    def test_links_are_independent(self) -> None:
+        """Traffic on other links does not change a link's delays, losses or splits."""
+
+        def arrivals(*clients: str) -> list[tuple[float, bytes]]:
+            world = World(1, lambda: Link(split=0.5, loss=0.2, lost=b"line"))
+            seen: list[tuple[float, bytes]] = []
+
+            def hear(source: str, target: str, data: bytes) -> None:
+                if source == "a":
+                    seen.append((world.clock.seconds(), data))
+
+            world.heard.append(hear)
+            server = world.host("b").seams.network.server("10.0.0.2:2000")
+            server.listen(RecorderFactory())
+            endpoints = [
+                world.host(name).seams.network.client("10.0.0.2:2000")
+                for name in clients
+            ]
+            dialled = [endpoint.connect(RecorderFactory()) for endpoint in endpoints]
+            world.clock.run_for(1)
+            connections = [self.successResultOf(each) for each in dialled]
+            for number in range(50):
+                for connection in connections:
+                    connection.transport.write(b"line %d\n" % number)
+            world.clock.run_for(1)
+            return seen
+
+        alone = arrivals("a")
+
+        self.assertGreater(len(alone), 30)
+        self.assertEqual(arrivals("c", "a"), alone)
