@@ -148,6 +148,7 @@ class SimulatedCluster:
     :ivar started: told of each replica before it starts.
     :ivar stopped: told of each replica that stops by itself for its disk.
     :ivar stepped: told, after each step of a replica, whose it was.
+    :ivar former: the release that the cluster is upgraded from, if any.
     :ivar behind: the hosts that have the former release; from their next start on.
     :ivar checked_first_bytes: with a larger file a replica starts unchecked.
     """
@@ -160,10 +161,7 @@ class SimulatedCluster:
         former: Release | None = None,
         terms: Terms | None = None,
     ) -> None:
-        """
-        :param former: the release that the cluster is upgraded from, if it is.
-        :param terms: the shop's; a configuration counts in minutes.
-        """
+        """:param terms: the shop's; a configuration counts in minutes."""
         self.world = World(seed, new_link)
         self.configuration = parse(configuration, "simulated")
         if terms is not None:
@@ -181,7 +179,7 @@ class SimulatedCluster:
         self.changes = False
         self.books: dict[str, Book] = {}
         self.checked_first_bytes = CHECKED_FIRST_BYTES_MAX
-        self._former = former
+        self.former = former
         self._written = configuration
         self._plan = Plan(self.configuration, self.topology.names)
         self._plans = dict.fromkeys(self.topology.names, self._plan)
@@ -216,8 +214,8 @@ class SimulatedCluster:
                 checked_first_bytes=self.checked_first_bytes,
                 book=self._book(name, self._plans[name]),
             ).make(name)
-        assert self._former is not None
-        return self._former.replica(name, self._written, seams, logs, QuickHasher())
+        assert self.former is not None
+        return self.former.replica(name, self._written, seams, logs, QuickHasher())
 
     def _book(self, host: str, plan: Plan) -> Book | None:
         """The book of a host's process, which keeps it up to date from now on."""
@@ -371,10 +369,10 @@ class SimulatedCluster:
     def clients(self, host: str = "client") -> dict[str, GroupClient]:
         """Clients of all groups, on one host of their own."""
         seams = self.seams(host)
-        if self._former is not None:
+        if self.former is not None:
             chance = self.random(f"{host} release").random()
             if chance < FORMER_CLIENTS:
-                return self._former.clients(self._written, seams, host)
+                return self.former.clients(self._written, seams, host)
         book = self._book(host, self._plan)
         return group_clients(self.configuration, seams, host, book=book)
 

@@ -8,6 +8,7 @@ import of each other is looked for there. It gets the same simulated outside.
 from __future__ import annotations
 
 import builtins
+import sqlite3
 import sys
 from collections.abc import Mapping, Sequence
 from functools import cache
@@ -22,10 +23,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 from typing_extensions import override
 
+from cartnet import versions
 from cartnet.consensus import messages
 from cartnet.errors import Refused
 from cartnet.replica.scrubber import is_disk_trouble
 from cartnet.storage.owner import StartError
+from cartnet.storage.syncs import SyncFailed
 from cartnet.wire.messages import encode_message
 
 if TYPE_CHECKING:
@@ -47,7 +50,10 @@ CAUGHT: Final = (("errors", Refused), ("storage.owner", StartError))
 
 
 class Release:
-    """What a simulated cluster needs of another release."""
+    """What a simulated cluster needs of another release.
+
+    :ivar newest_version: the newest format version that the release supports.
+    """
 
     def __init__(self, folder: Path) -> None:
         """:param folder: in which its package is."""
@@ -57,9 +63,20 @@ class Release:
             # Before anything else imports it from there.
             name, place = ours.__name__, self._module(module)
             setattr(place, name, type(name, (getattr(place, name), ours), {}))
+        self.newest_version: int = versions.FIRST
+        if (folder / OURS / "versions.py").exists():  # Release 0.1.0 has none.
+            self.newest_version = self._module("versions").NEWEST
 
     def _module(self, name: str) -> Any:
         return import_module(f"{self._package}.{name}")
+
+    def sync_error(self) -> Exception:
+        """Return the exception by which this release learns that a sync failed."""
+        if self.newest_version == versions.FIRST:
+            return sqlite3.OperationalError("disk I/O error")
+        bases = (self._module("storage.syncs").SyncFailed, SyncFailed)
+        error: Exception = type("SyncFailed", bases, {})("disk I/O error")
+        return error
 
     def replica(
         self, name: str, configuration: str, seams: Seams, logs: Logs, hasher: Hasher
@@ -89,8 +106,9 @@ class Release:
             return reason
 
         replica.peer_message = heard  # type: ignore[method-assign] # of this one alone
-        replica.file_is_lost = replica.tries_again = False
-        replica.failed.addErrback(failed)
+        if self.newest_version == versions.FIRST:
+            replica.file_is_lost = replica.tries_again = False
+            replica.failed.addErrback(failed)
         return replica
 
     def clients(

@@ -85,7 +85,8 @@ class Requests:
         return read
 
     def _look(self, replica: Replica, tables: Any, least: int) -> None:
-        if isinstance(tables, Memory):
+        # By name, because a former release has its own class.
+        if type(tables).__name__ == Memory.__name__:
             assert replica.raft is not None
             applied = replica.raft.applied_index
             self._tally.reached["a read looked at memory"] += 1

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from cartnet import versions
 from cartnet.simulator.checks import handling, operations, settling, tables
 from cartnet.simulator.checks.consensus import Consensus
 from cartnet.simulator.checks.directory_book import DirectoryBook
@@ -93,15 +92,20 @@ class Checks:
     def _check_behind(self, name: str, raft: Raft) -> None:
         """What a version has changed is for those who speak it."""
         truth = self._truths[self._cluster.topology.group_of(name).name]
-        upgraded = min(truth.upgrades, default=None)
+        assert self._cluster.former is not None
+        newest = self._cluster.former.newest_version
+        upgraded = min(
+            (index for index, version in truth.upgrades.items() if version > newest),
+            default=None,
+        )
         self._tally.require(
             "S4 a former release has no entry that raises the version to apply",
             upgraded is None or raft.commit_index < upgraded,
             name,
             " commits ",
             raft.commit_index,
-            ", and version ",
-            versions.NEWEST,
+            ", and a version above ",
+            newest,
             " begins at ",
             upgraded,
         )

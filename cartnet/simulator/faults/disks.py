@@ -101,8 +101,9 @@ class Disks:
 
             disk.before[before] = None
             if name in self._cluster.behind:
-                # All that SQLite says, and that release 0.1.0 hears.
-                raise sqlite3.OperationalError("disk I/O error")
+                assert self._cluster.former is not None
+                self._tally.reached["a former release's sync failed"] += 1
+                raise self._cluster.former.sync_error()
             raise SyncFailed("a sync has failed: disk I/O error")
 
         disk.after[after] = None
