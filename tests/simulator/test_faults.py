@@ -12,7 +12,7 @@ from cartnet.errors import Refused
 from cartnet.replica import gate
 from cartnet.simulator.cluster import SimulatedCluster
 from cartnet.simulator.options import OPERATOR_PASSWORD
-from tests.simulator.running import assert_clean
+from tests.simulator.running import assert_reached
 
 FAILOVER_SECONDS_MAX = 0.6 + 2 * 0.1 + 0.1 + 0.3
 """The election timeout, two ranks, the jitter; votes, and an entry of the new term."""
@@ -253,8 +253,8 @@ class PesteredTests(SynchronousTestCase):
 
     def test_seeds(self) -> None:
         """Whatever is done to the replicas, the shop's promises hold."""
-        for seed in range(2):
-            assert_clean(seed, faults=("product pause", "isolate", "transfer"))
+        faults = ("product pause", "isolate", "transfer")
+        assert_reached(*faults, seeds_min=2, faults=faults, pause_seconds=0.3)
 
 
 def _group(name: str) -> str:

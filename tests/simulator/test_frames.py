@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from typing import Final
-
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.simulator.running import assert_clean
-
-SEEDS: Final = 2
+from tests.simulator.running import assert_reached
 
 MARKS = (
     "a line arrived corrupt",
@@ -26,10 +21,4 @@ class FrameTests(SynchronousTestCase):
     def test_spoiled_lines(self) -> None:
         """No spoiled line is believed, and none brings a replica down."""
         faults = ("corrupt line", "cut line", "long line")
-        reached: Counter[str] = Counter()
-        for seed in range(SEEDS):
-            outcome = assert_clean(seed, faults=faults, pause_seconds=0.3, target=None)
-            reached += outcome.tally.reached
-
-        for mark in MARKS:
-            self.assertTrue(reached[mark], mark)
+        assert_reached(*MARKS, faults=faults, pause_seconds=0.3, target=None)

@@ -18,7 +18,7 @@ from cartnet.storage.owner import StartError
 from cartnet.storage.recovering import take_over
 from cartnet.topology.groups import group_of_addresses
 from cartnet.workload.findings import Tally
-from tests.simulator.running import assert_clean
+from tests.simulator.running import assert_reached
 
 A, B, C, D, E = (f"it{place}" for place in range(5))
 
@@ -229,8 +229,8 @@ class ChangeTests(Group):
             check(b, c)
 
     def test_under_faults(self) -> None:
-        outcome = assert_clean(
-            3,
+        assert_reached(
+            "a roster was appended",
             changes=True,
             sizes={"lb": 1, "s1": 3, "it": 1},
             target="s1",
@@ -239,7 +239,6 @@ class ChangeTests(Group):
             users=1,
             sale=0,
         )
-        self.assertGreater(outcome.tally.reached["a roster was appended"], 0)
 
 
 class RecoveryTests(Group):

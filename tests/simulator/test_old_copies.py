@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.simulator.cluster import SimulatedCluster
 from cartnet.simulator.faults.links import MESSAGE
-from tests.simulator.running import assert_clean
+from tests.simulator.running import assert_reached
 from tests.simulator.shopper import Shopper
 
 NAMES = ("s1r0", "s1r1", "s1r2")
@@ -157,13 +157,12 @@ class OldCopyTests(SynchronousTestCase):
 
     def test_among_other_troubles(self) -> None:
         """Troubled runs put old copies back among other faults, and nothing is lost."""
-        restored = 0
-        for seed in range(2):
-            outcome = assert_clean(
-                seed,
-                faults=("old copy", "wiped disk", "crash", "power cut", "partition"),
-                sizes={"lb": 3, "s1": 3, "it": 3},
-                target=None,
-            )
-            restored += outcome.tally.faults["old copy"]
-        self.assertGreater(restored, 0)
+        assert_reached(
+            "old copy",
+            "an old copy",
+            seeds_min=2,
+            faults=("old copy", "wiped disk", "crash", "power cut", "partition"),
+            pause_seconds=0.3,
+            sizes={"lb": 3, "s1": 3, "it": 3},
+            target=None,
+        )

@@ -9,21 +9,20 @@ import os
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
 import cartnet
+from cartnet.simulator.checks import settling
 from cartnet.simulator.options import FAULTS, draw
 from cartnet.simulator.run import RARE, Run
+from cartnet.topology.shop import Terms
 from cartnet.workload.findings import Incorrect, Stuck
-from tests.released import source
+from tests.released import RELEASES, source
 from tests.simulator.processes import said
-from tests.simulator.running import assert_clean
-
-ISOLATING = 85
-"""A seed that heals a balancer which has lost lines of several connections: they were
-once cut in the order of a set."""
-
+from tests.simulator.profiles import DEFAULTS, ScriptedRun
+from tests.simulator.running import SEEDS_MAX, assert_clean, assert_reached
 
 UPGRADED = (2, 5, 10)
 """Seeds that draw an upgrade, where there is another release."""
@@ -63,9 +62,41 @@ class Sticking(Run):
         raise Stuck("no leader")
 
 
+def ends_with_unwritten_hold(seed: int) -> bool:
+    """Run a seed that ends with an unpaid order, and expect it to pass.
+
+    :return: whether the tables still lacked the order's hold when all customers were
+        done and all members counted.
+    """
+    held: list[str | None] = []
+
+    def order(run: ScriptedRun) -> None:
+        run.open_shop()
+        run.crowd.stop()
+        run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
+        device = run.crowd.devices[0]
+        for call, args in (
+            ("add_to_cart", {"item": "A", "quantity": 1}),
+            ("checkout", {}),
+        ):
+            done = run.cluster.do(device.do(device.user, call, args, key=device.key()))
+        assert done.answer["status"] == "unpaid"
+
+    def trace(line: str) -> None:
+        if "all members count again" in line:
+            held.append(settling.held(run.cluster))
+
+    options = replace(DEFAULTS, users=1, terms=Terms(payment_seconds=10))
+    run = ScriptedRun(seed, options, order, trace)
+    outcome = run.run(0)
+    assert outcome.status == 0, f"seed {seed}: {outcome.told}"
+    return held == [None]
+
+
 class RunTests(SynchronousTestCase):
     """Faults, then peace, then a verdict."""
 
+    @pytest.mark.standard
     def test_seeds(self) -> None:
         """Every guarantee is kept, whatever the seed draws."""
         for seed, minutes in seeds():
@@ -73,12 +104,28 @@ class RunTests(SynchronousTestCase):
 
     def test_upgrades(self) -> None:
         """Nor does it matter that the cluster is upgraded from another release."""
-        for seed in UPGRADED:
-            assert_clean(seed, 0.1, former=source())
+        for release in RELEASES:
+            for seed in UPGRADED:
+                assert_clean(seed, 0.1, former=source(release))
+
+    @pytest.mark.standard
+    def test_upgrades_with_failing_syncs(self) -> None:
+        """Each former release learns of a failed sync in its own way."""
+        for release in RELEASES:
+            assert_reached(
+                "a former release's sync failed",
+                former=source(release),
+                faults=("sync error",),
+                pause_seconds=0.3,
+                sizes=DEFAULTS.sizes,
+                target="s1",
+                users=1,
+                think_seconds=0.2,
+            )
 
     def test_hold_of_the_last_moment(self) -> None:
         """A run waits for the end of a hold that was not yet in the tables."""
-        assert_clean(250, 0.25)
+        self.assertTrue(any(map(ends_with_unwritten_hold, range(SEEDS_MAX))))
 
     def test_rare_paths(self) -> None:
         """What tells that a rare path was taken is what the product says there."""
@@ -91,7 +138,7 @@ class RunTests(SynchronousTestCase):
     def test_one_seed_is_one_history(self) -> None:
         """In any process, whatever the hash seed is."""
         upgraded = ("--minutes", 0.05, "--upgrade-from", source())
-        for seed, *options in ((3,), (ISOLATING,), (UPGRADED[0], *upgraded)):
+        for seed, *options in ((3,), (UPGRADED[0], *upgraded)):
             arguments = ("simulate", "--seed", seed, "--minutes", 0.1, *options)
             one, other = (
                 said("cartnet", *arguments, hash_seed=hash_seed) for hash_seed in (1, 2)
@@ -100,6 +147,13 @@ class RunTests(SynchronousTestCase):
             self.assertEqual(one, other)
             self.assertRegex(one.splitlines()[-1], "^digest [0-9a-f]{64}$")
             self.assertEqual(one.splitlines()[0], f"seed {seed}")
+
+    def test_order_of_closed_connections(self) -> None:
+        """A healed balancer closes connections in the same order in every process."""
+        one, other = (said("tests.simulator.isolation", hash_seed=n) for n in (1, 2))
+
+        self.assertRegex(one, "^[0-9a-f]{64}$")
+        self.assertEqual(one, other)
 
     def test_statuses(self) -> None:
         """Crashes, what never comes, and broken guarantees are told apart."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.simulator.running import assert_clean
+from tests.simulator.running import assert_reached
 
 
 class SaleTests(SynchronousTestCase):
@@ -12,18 +12,15 @@ class SaleTests(SynchronousTestCase):
 
     def test_leaders_crash(self) -> None:
         """All that there is gets sold, and not one piece more."""
-        outcome = assert_clean(
-            2,
-            minutes=0.1,
+        tally = assert_reached(
+            "crash leader",
             sizes={"lb": 3, "s1": 3, "it": 3},
             target=None,
             faults=("crash leader",),
-            pause_seconds=0.5,
+            pause_seconds=0.3,
             users=15,
             think_seconds=0.05,
             sale=20,
         )
 
-        tally = outcome.tally
-        self.assertGreater(tally.faults["crash leader"], 2)
-        self.assertEqual(tally.checks["W4 a flash sale ends with nothing left"], 1)
+        self.assertGreater(tally.checks["W4 a flash sale ends with nothing left"], 0)

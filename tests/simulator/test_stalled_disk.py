@@ -16,7 +16,7 @@ from cartnet.limits import HAND_OVER_SECONDS_MAX, SESSION_SECONDS_MAX
 from cartnet.shop import carts
 from cartnet.simulator.cluster import SMALL, SimulatedCluster
 from cartnet.storage import digest
-from tests.simulator.running import assert_clean
+from tests.simulator.running import assert_reached
 from tests.simulator.shopper import Shopper
 
 FIVE = SMALL.replace("10.0.1.3:5005", "10.0.1.3:5005 10.0.1.4:5005 10.0.1.5:5005")
@@ -229,5 +229,5 @@ class StallingTests(SynchronousTestCase):
 
     def test_seeds(self) -> None:
         """No order is lost or doubled, stock is conserved, and all replicas agree."""
-        for seed in range(2):
-            assert_clean(seed, faults=("stalled disk", "slow disk", "crash leader"))
+        faults = ("stalled disk", "slow disk", "crash leader")
+        assert_reached(*faults, seeds_min=2, faults=faults, pause_seconds=0.5)

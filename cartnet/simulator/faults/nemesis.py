@@ -106,7 +106,7 @@ class Nemesis:
         """Do something, or mend something."""
         if self.changes is not None:
             self.changes.strike()
-        if self._random.random() < RELIEF:
+        if self._random.random() < RELIEF or not self._kinds:
             self._relieve()
             return
         kind = self._random.choice([*self._kinds])

@@ -10,6 +10,8 @@ as a context lasts; the product has no switch for them. Read in this order::
     shop.py         the state machines: keys, carts, orders, stock, homes
     service.py      what stands around them: calls, coordinators, clients, feeds
     upgrades.py     the way from another release: entries, snapshots, who is let in
-    search.py       seeds, one after the other, until a mutant is caught
-    __main__.py     the table of all of them: python -m tests.simulator.mutants
+    scripts.py      situations that random faults seldom produce
+    plans.py        each mutant's fault profile, expected checks and search budget
+    search.py       runs a profile with one seed after another until a mutant is caught
+    __main__.py     searches for all of them: python -m tests.simulator.mutants
 """

@@ -18,13 +18,11 @@ class Mutant:
     :ivar name: ``M`` and a number.
     :ivar broken: what is broken, as what the product then does.
     :ivar put: puts the replacements in place.
-    :ivar upgraded: whether its clusters begin with the release before.
     """
 
     name: str
     broken: str
     put: Callable[[Replace], None]
-    upgraded: bool = False
 
     @contextmanager
     def alive(self) -> Iterator[None]:
@@ -45,13 +43,11 @@ MUTANTS: dict[str, Mutant] = {}
 """All that were defined, by name."""
 
 
-def mutant(
-    name: str, broken: str, *, upgraded: bool = False
-) -> Callable[[Callable[[Replace], None]], None]:
+def mutant(name: str, broken: str) -> Callable[[Callable[[Replace], None]], None]:
     """Define a mutant by the function that puts its replacements in place."""
 
     def define(put: Callable[[Replace], None]) -> None:
         assert name not in MUTANTS, f"there are two {name}"
-        MUTANTS[name] = Mutant(name, broken, put, upgraded)
+        MUTANTS[name] = Mutant(name, broken, put)
 
     return define

@@ -1,16 +1,14 @@
-"""Seeds, one after the other, until a mutant is caught."""
+"""Runs a mutant's profile with one seed after another, until a check catches it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
-from functools import partial
+import gc
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass, field
 from pathlib import Path
 
-from cartnet.simulator.options import Options, draw
-from cartnet.simulator.run import Outcome, Run
-from cartnet.tools.simulate import in_processes
-from tests.released import source
+from cartnet.simulator.run import Outcome
 from tests.simulator.mutants import (
     consensus,
     members,
@@ -20,60 +18,72 @@ from tests.simulator.mutants import (
     storage,
     upgrades,
 )
-from tests.simulator.mutants.mutant import MUTANTS, Mutant
+from tests.simulator.mutants.mutant import MUTANTS
+from tests.simulator.mutants.plans import PLANS, PROFILES
 
-__all__ = ["MUTANTS", "Found", "Mutant", "check_of", "run", "search", "search_all"]
+__all__ = ["MUTANTS", "Result", "measure", "run", "search"]
 
 DEFINED_IN = (consensus, members, storage, shop, orders, service, upgrades)
 
 
-@dataclass(frozen=True)
-class Found:
-    """What a search has come to.
+@dataclass
+class Result:
+    """The outcomes of the seeds that were run with one mutant.
 
-    :ivar seeds: how many were run.
-    :ivar outcome: of the last one; None where every seed passed.
+    :ivar caught: the expected checks that failed, with the number of seeds for each.
+    :ivar unexpected: other failures. They do not count, because a bug in the product,
+        a script or the mutant itself could cause them.
     """
 
     name: str
-    seeds: int
-    outcome: Outcome | None
+    seeds: int = 0
+    caught: Counter[str] = field(default_factory=Counter)
+    unexpected: Counter[str] = field(default_factory=Counter)
 
-
-def run(
-    mutant: Mutant, seed: int, minutes: float, options: Options, former: Path
-) -> Outcome:
-    """Run a seed with a mutant alive.
-
-    :param former: the release before, with which clusters begin that are upgraded.
-    """
-    if mutant.upgraded:
-        options = replace(options, former=former)
-    with mutant.alive():
-        return Run(seed, options).run(minutes)
-
-
-def search(name: str, seeds: Iterable[int], minutes: float, former: Path) -> Found:
-    """Run seeds until the mutant is caught."""
-    count = 0
-    for seed in seeds:
-        count += 1
-        outcome = run(MUTANTS[name], seed, minutes, draw(seed), former)
+    def add(self, outcome: Outcome) -> None:
+        self.seeds += 1
         if outcome.status:
-            return Found(name, count, outcome)
-    return Found(name, count, None)
+            check = _failed_check(outcome)
+            expected = {*PLANS[self.name].checks.split()} & {*check.split()}
+            (self.caught if expected else self.unexpected)[check] += 1
+
+    def __str__(self) -> str:
+        checks = [*self.caught, *(f"unexpected: {each}" for each in self.unexpected)]
+        return (
+            f"{self.name} ({PLANS[self.name].profile}): caught by"
+            f" {self.caught.total()} of {self.seeds} seeds; {'; '.join(checks)}"
+        )
 
 
-def search_all(
-    names: Sequence[str], seeds: range, minutes: float, jobs: int
-) -> Iterator[Found]:
-    """Search for each mutant; yield what was found as it comes."""
-    work = partial(search, seeds=seeds, minutes=minutes, former=source())
-    return in_processes(work, names, jobs)
+def run(name: str, seed: int, former: Path) -> Outcome:
+    """Run a mutant's profile once, with the mutant applied.
+
+    :param former: the source of the release that upgrades start from.
+    """
+    with MUTANTS[name].alive():
+        outcome = PROFILES[PLANS[name].profile].run(seed, former)
+    gc.collect()  # Unhandled errors of this run must not be logged during another.
+    return outcome
 
 
-def check_of(outcome: Outcome) -> str:
-    """Which check has caught it: its name, or the last line of a crash."""
+def search(name: str, former: Path, first_seed: int = 1) -> Result:
+    """Run seeds until the mutant is caught or its budget is used up."""
+    result = Result(name)
+    while not result.caught and result.seeds < PLANS[name].budget:
+        result.add(run(name, first_seed + result.seeds, former))
+    return result
+
+
+def measure(name: str, former: Path, seeds: Iterable[int]) -> Result:
+    """Run all of these seeds, to see how many of them catch the mutant."""
+    result = Result(name)
+    for seed in seeds:
+        result.add(run(name, seed, former))
+    return result
+
+
+def _failed_check(outcome: Outcome) -> str:
+    """Return the name of the check that failed, or the last line of a traceback."""
     if outcome.status == 127:
         return f"crash: {outcome.told.splitlines()[-1]}"
     return outcome.told.partition(": ")[0]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Any
 
 from cartnet import versions
@@ -15,10 +14,8 @@ from cartnet.storage import applying, digest, schema
 from cartnet.storage.storage import Storage
 from tests.simulator.mutants.mutant import Replace, mutant
 
-mutant_of_upgrades = partial(mutant, upgraded=True)
 
-
-@mutant_of_upgrades("M83", "a release changes the tables when it opens its file")
+@mutant("M83", "a release changes the tables when it opens its file")
 def _(replace: Replace) -> None:
     def recover(self: Any, writer: Any) -> Any:
         recovered = former(self, writer)
@@ -31,7 +28,7 @@ def _(replace: Replace) -> None:
     former = replace(Storage, "_recover", recover)
 
 
-@mutant_of_upgrades("M84", "what is in the columns of an upgrade is not written")
+@mutant("M84", "what is in the columns of an upgrade is not written")
 def _(replace: Replace) -> None:
     replace(Tables, "_width", lambda self, _, table: len(table.first_columns))
 
@@ -40,22 +37,22 @@ class Outspoken(BeginCheckout, frozen=True, omit_defaults=False, tag="begin_chec
     """It names what has its default, too."""
 
 
-@mutant_of_upgrades("M85", "a command names new fields before its group knows them")
+@mutant("M85", "a command names new fields before its group knows them")
 def _(replace: Replace) -> None:
     replace(shard, "BeginCheckout", Outspoken)
 
 
-@mutant_of_upgrades("M86", "a member of the former release is let in after the upgrade")
+@mutant("M86", "a member of the former release is let in after the upgrade")
 def _(replace: Replace) -> None:
     replace(Upgrading, "too_old", lambda self, identity: None)
 
 
-@mutant_of_upgrades("M87", "a leader upgrades its group while members cannot follow")
+@mutant("M87", "a leader upgrades its group while members cannot follow")
 def _(replace: Replace) -> None:
     replace(Upgrading, "awaited", property(lambda self: {}))
 
 
-@mutant_of_upgrades("M88", "a snapshot does not say which version its tables have")
+@mutant("M88", "a snapshot does not say which version its tables have")
 def _(replace: Replace) -> None:
     def part(*args: Any, **named: Any) -> Any:
         return former(*args, **{**named, "version": versions.FIRST})

@@ -1,0 +1,225 @@
+"""For each mutant: a fault profile, the checks that must catch it, and a budget.
+
+Choose a profile under which at least half of all seeds catch the mutant, and write a
+script if random faults cannot do that. ``python -m tests.simulator.mutants --measure``
+shows the share. No plan names a seed.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cartnet.simulator.disk import Speed
+from cartnet.topology.shop import Terms
+from tests.simulator.mutants import scripts
+from tests.simulator.profiles import Profile, random_faults, scripted
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The search for one mutant.
+
+    :ivar checks: words, one of which must be in the name of the check that fails.
+    :ivar budget: how many seeds to try. If half of all seeds catch the mutant, a
+        search of 20 misses it once in a million times.
+    """
+
+    profile: str
+    checks: str
+    budget: int = 20
+
+
+SINGLE = {"lb": 1, "s1": 1, "it": 1}
+SLOW_DISK = Speed(job=0.000_3, sync=0.02)
+
+PROFILES: dict[str, Profile] = {
+    # Workloads without faults.
+    "calm": random_faults(seconds=3),
+    "four replicas": random_faults(seconds=1, sizes={**SINGLE, "s1": 4}),
+    "short log": random_faults(seconds=3, log_kept=5),
+    "slow apply": random_faults(seconds=3, objects_kept=1, disk=SLOW_DISK),
+    "many digests": random_faults(seconds=3, many_digests=True),
+    "shoppers": random_faults(seconds=3, sizes=SINGLE, users=3, stock=20),
+    "small cache": random_faults(sizes=SINGLE, objects_kept=1),
+    "two shards": random_faults(seconds=3, sizes={**SINGLE, "s2": 1}, users=4),
+    "operator": random_faults(
+        seconds=3, sizes=SINGLE, users=0, think_seconds=0.005, stock=20
+    ),
+    "unpaid orders": random_faults(
+        seconds=8, sizes=SINGLE, terms=Terms(payment_seconds=2)
+    ),
+    "replicated unpaid orders": random_faults(terms=Terms(payment_seconds=2)),
+    # Random faults.
+    "crashes": random_faults("crash", log_kept=5),
+    "leader crashes": random_faults("crash leader", disk=SLOW_DISK),
+    "balancer crashes": random_faults("crash", sizes={**SINGLE, "lb": 3}, target="lb"),
+    "transfers": random_faults("transfer", lexical=True, disk=SLOW_DISK),
+    "hangs": random_faults("pause", "product pause"),
+    "replays": random_faults("replay"),
+    "clock jumps": random_faults("clock jump", sizes=SINGLE),
+    "sync errors": random_faults("sync error"),
+    "old copies": random_faults("old copy"),
+    "upgrade": random_faults(upgrade=True),
+    # Scripts.
+    "re-election": scripted(scripts.reelect_with_uncommitted_entry),
+    "conflicting entry": scripted(scripts.return_with_conflicting_entry),
+    "deposed leader": scripted(scripts.depose_leader_with_replicated_entry),
+    "preferred is behind": scripted(
+        scripts.elect_while_preferred_is_behind, lexical=True
+    ),
+    "split vote": scripted(scripts.split_vote, lexical=True),
+    "two campaigns": scripted(scripts.separate_all_twice, seconds=0),
+    "paused leader": scripted(scripts.resume_deposed_leader),
+    "preferred follows": scripted(scripts.transfer_from_preferred, lexical=True),
+    "busy transfer": scripted(scripts.transfer_with_uncommitted_entry),
+    "snapshot": scripted(scripts.catch_up_by_snapshot, log_kept=5),
+    "replayed snapshot": scripted(scripts.replay_snapshot, log_kept=5, split=0.0),
+    "damaged log": scripted(scripts.damage_log),
+    "damaged table": scripted(scripts.damage_table),
+    "stalled leader": scripted(scripts.stall_leader_disk, seconds=0, users=4),
+    "empty disk": scripted(scripts.elect_with_empty_disk, log_kept=5),
+    "failed table write": scripted(scripts.fail_table_write),
+    "lost request": scripted(scripts.lose_checkout_request),
+    "lost decision": scripted(scripts.lose_checkout_decision, stock=1_000),
+    "lost reply": scripted(scripts.crash_shard_before_reply),
+    "wrong total": scripted(scripts.check_out_at_wrong_total, sizes=SINGLE),
+    "too much taken out": scripted(scripts.take_out_too_much_stock, sizes=SINGLE),
+    "early login": scripted(scripts.log_in_before_operator_exists, sizes=SINGLE),
+    "early changes": scripted(scripts.change_members_too_early, changes=True),
+    "only a learner": scripted(scripts.leave_leader_with_learner, changes=True),
+    "roster by snapshot": scripted(
+        scripts.add_voter_while_follower_is_away, changes=True, log_kept=5
+    ),
+    "leader removed": scripted(scripts.remove_leader_with_slow_follower, changes=True),
+    "removed campaigns": scripted(
+        scripts.campaign_after_own_removal, seconds=2, changes=True
+    ),
+    "abandoned removal": scripted(scripts.abandon_removal, changes=True),
+    "old followers": scripted(
+        scripts.lead_old_followers, seconds=3, upgrade=True, lexical=True
+    ),
+    "old release returns": scripted(
+        scripts.return_with_old_release, seconds=3, upgrade=True
+    ),
+}
+
+PLANS = {
+    "M1": Plan("calm", "S1"),
+    "M2": Plan("calm", "R7"),
+    "M3": Plan("re-election", "R4"),
+    "M4": Plan("replays", "R3 S1"),
+    "M5": Plan("crashes", "S4 R5"),
+    "M6": Plan("paused leader", "R12"),
+    "M7": Plan("snapshot", "S4"),
+    "M8": Plan("lost decision", "S7"),
+    "M9": Plan("calm", "S4"),
+    "M10": Plan("too much taken out", "S7 F3"),
+    "M11": Plan("replayed snapshot", "R8 S4 S1"),
+    "M12": Plan("two shards", "S9"),
+    "M13": Plan("failed table write", "S4 R13 S1"),
+    "M14": Plan("calm", "R7 S1"),
+    "M15": Plan("preferred is behind", "R4"),
+    "M16": Plan("four replicas", "S1 R1"),
+    "M17": Plan("leader crashes", "R7"),
+    "M18": Plan("conflicting entry", "S3 R3"),
+    "M19": Plan("busy transfer", "R2"),
+    "M20": Plan("preferred follows", "R11"),
+    "M21": Plan("two campaigns", "L1"),
+    "M23": Plan("empty disk", "R9"),
+    "M24": Plan("old copies", "S4 L1 R11"),
+    "M25": Plan("leader crashes", "R12"),
+    "M26": Plan("slow apply", "R12"),
+    "M27": Plan("damaged log", "S3 S4 R3"),
+    "M28": Plan("damaged table", "S4"),
+    "M30": Plan("shoppers", "S5 O1 K1 S1"),
+    "M31": Plan("shoppers", "S6 O1"),
+    "M32": Plan("operator", "S7"),
+    "M33": Plan("wrong total", "S7 F3"),
+    "M34": Plan("shoppers", "K1 S1"),
+    "M35": Plan("shoppers", "K1 S5"),
+    "M36": Plan("shoppers", "S10 S6 K1"),
+    "M37": Plan("shoppers", "S1"),
+    "M38": Plan("shoppers", "S6 O1"),
+    "M39": Plan("clock jumps", "S6"),
+    "M40": Plan("deposed leader", "S10"),
+    "M41": Plan("lost request", "S8 S6"),
+    "M42": Plan("lost decision", "S8 S5"),
+    "M43": Plan("shoppers", "S8"),
+    "M44": Plan("operator", "F3"),
+    "M45": Plan("shoppers", "F1"),
+    "M46": Plan("shoppers", "F1"),
+    "M47": Plan("balancer crashes", "F2"),
+    "M48": Plan("shoppers", "S5 R12"),
+    "M50": Plan("paused leader", "R12"),
+    "M51": Plan("lost reply", "S10"),
+    "M52": Plan("shoppers", "S6 S1"),
+    "M53": Plan("shoppers", "S5"),
+    "M54": Plan("two shards", "S9 S5 S10"),
+    "M55": Plan("shoppers", "S10 S6 W4"),
+    "M56": Plan("split vote", "R1"),
+    "M57": Plan("sync errors", "S1"),
+    "M58": Plan("shoppers", "O2"),
+    "M59": Plan("shoppers", "K2"),
+    "M60": Plan("shoppers", "K4"),
+    "M61": Plan("lost decision", "O1 S6"),
+    "M62": Plan("early login", "S1"),
+    "M63": Plan("calm", "S1"),
+    "M64": Plan("empty disk", "R7"),
+    "M65": Plan("short log", "L1"),
+    "M66": Plan("crashes", "S4"),
+    "M67": Plan("shoppers", "K3 S6"),
+    "M68": Plan("wrong total", "O3"),
+    "M69": Plan("operator", "L1"),
+    "M70": Plan("shoppers", "W7"),
+    "M71": Plan("shoppers", "O5"),
+    "M72": Plan("shoppers", "S6"),
+    "M73": Plan("shoppers", "S5"),
+    "M74": Plan("empty disk", "L1"),
+    "M75": Plan("hangs", "piles"),
+    "M76": Plan("transfers", "twisted.internet.defer.CancelledError:"),
+    "M77": Plan("shoppers", "I1"),
+    "M78": Plan("shoppers", "K2"),
+    "M79": Plan("shoppers", "O2"),
+    "M80": Plan("busy transfer", "R2"),
+    "M81": Plan("preferred follows", "R8"),
+    "M82": Plan("empty disk", "R7"),
+    "M83": Plan("old followers", "S4"),
+    "M84": Plan("upgrade", "R13 O1 S6"),
+    "M85": Plan("old followers", "msgspec.ValidationError:"),
+    "M86": Plan("old release returns", "S4"),
+    "M87": Plan("old followers", "S4"),
+    "M88": Plan("empty disk", "L1"),
+    "M89": Plan("leader crashes", "S4 S1"),
+    "M90": Plan("crashes", "S4 R5"),
+    "M91": Plan("calm", "R12 S4"),
+    "M92": Plan("unpaid orders", "S7"),
+    "M93": Plan("replicated unpaid orders", "S4"),
+    "M94": Plan("unpaid orders", "I3 I4 O2"),
+    "M95": Plan("unpaid orders", "I3"),
+    "M96": Plan("unpaid orders", "F1"),
+    "M97": Plan("unpaid orders", "F1"),
+    "M98": Plan("unpaid orders", "O2"),
+    "M99": Plan("unpaid orders", "I7"),
+    "M100": Plan("unpaid orders", "S7"),
+    "M101": Plan("unpaid orders", "O1 O2 S8"),
+    "M102": Plan("unpaid orders", "F1 F3 O2"),
+    "M103": Plan("unpaid orders", "A1"),
+    "M104": Plan("unpaid orders", "I4 O2 O1 F1"),
+    "M105": Plan("operator", "S5 S4 S7"),
+    "M110": Plan("small cache", "S6 S4 K3 O1"),
+    "M111": Plan("calm", "R5 S4"),
+    "M112": Plan("crashes", "S4"),
+    "M113": Plan("paused leader", "R12"),
+    "M114": Plan("stalled leader", "R8"),
+    "M115": Plan("many digests", "S4 R5"),
+    "M120": Plan("early changes", "R9"),
+    "M121": Plan("early changes", "R9"),
+    "M122": Plan("early changes", "R9"),
+    "M123": Plan("abandoned removal", "R9"),
+    "M124": Plan("abandoned removal", "R9"),
+    "M125": Plan("roster by snapshot", "R9"),
+    "M126": Plan("only a learner", "R9"),
+    "M127": Plan("leader removed", "R9"),
+    "M128": Plan("early changes", "R9"),
+    "M129": Plan("removed campaigns", "R9"),
+}

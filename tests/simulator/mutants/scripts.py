@@ -1,0 +1,510 @@
+"""Scripts for situations that random faults seldom produce.
+
+A script waits for each step of its situation, and raises ``NotReached`` if one does
+not occur. It does not wait for the product's reaction: the checkers judge that.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+from dataclasses import replace
+from typing import Any
+
+from twisted.internet.task import deferLater
+
+from cartnet import versions
+from cartnet.consensus.raft import Raft
+from cartnet.errors import Refused
+from cartnet.simulator.faults.disks import WRITES
+from cartnet.simulator.faults.replays import Replays
+from cartnet.simulator.faults.victims import Victims
+from tests.simulator.profiles import NotReached, ScriptedRun
+
+SHARD = "s1"
+INVENTORY = "it0"
+"""The only replica of the inventory."""
+
+ATTEMPTS_MAX = 20
+
+
+# --- Steps that scripts share --------------------------------------------------------
+
+
+def _raft(run: ScriptedRun, name: str) -> Raft:
+    raft = run.cluster.replicas[name].raft
+    assert raft is not None
+    return raft
+
+
+def _leader(run: ScriptedRun, other_than: str | None = None) -> str:
+    """Wait until the shard has a leader, and return its name."""
+    cluster = run.cluster
+    run.wait("a leader", lambda: cluster.leader(SHARD) not in (None, other_than))
+    return str(cluster.leader(SHARD))
+
+
+def _others(run: ScriptedRun, name: str) -> list[str]:
+    return [each for each in run.cluster.roster(SHARD).members if each != name]
+
+
+def _follower(run: ScriptedRun) -> str:
+    return _others(run, _leader(run))[0]
+
+
+def _commit_beyond(run: ScriptedRun, leader: str, index: int) -> None:
+    raft = _raft(run, leader)
+    run.wait(f"a commit beyond {index}", lambda: raft.commit_index > index)
+
+
+def _cut_until_append(run: ScriptedRun, *, both_ways: bool) -> str:
+    """Cut the leader off from its followers until it has synced a new entry.
+
+    Customers may all be waiting for reads, so this can take several attempts.
+
+    :param both_ways: if false, the followers still receive the entry.
+    :return: the leader's name.
+    """
+    network = run.cluster.world.network
+    for _ in range(ATTEMPTS_MAX):
+        leader = _leader(run)
+        raft = _raft(run, leader)
+        network.cut(_others(run, leader), [leader])
+        if both_ways:
+            network.cut([leader], _others(run, leader))
+        if _appends_soon(run, raft):
+            return leader
+        network.heal()
+        run.cluster.run_for(0.2)
+    raise NotReached("a leader appends an entry while it is cut off")
+
+
+def _appends_soon(run: ScriptedRun, raft: Raft) -> bool:
+    last_index = raft.log.last_index
+    return run.run_until(lambda: raft.synced_index > last_index, 0.3)
+
+
+def _cut_at_message(run: ScriptedRun, source: str, target: str, part: bytes) -> None:
+    """Wait until ``source`` writes ``part``; lose that write and all later ones."""
+    network = run.cluster.world.network
+    hooks = network.before_write.setdefault(source, {})
+
+    def cut(data: bytes) -> None:
+        if part in data:
+            del hooks[cut]
+            network.cut([source], [target], "lost")
+
+    hooks[cut] = None
+    run.wait(f"{source} writes {part!r}", lambda: cut not in hooks)
+
+
+def _give_up_calls(run: ScriptedRun) -> None:
+    """Let the customers' current calls time out, and have nobody repeat them."""
+    run.crowd.stop()
+    for device in run.crowd.devices:
+        device.patience = 0.0
+    run.cluster.run_for(6)
+
+
+def _damage_follower(run: ScriptedRun, table: str, assignment: str) -> None:
+    """Restart a follower after changing all rows of one table behind its back."""
+    cluster, name = run.cluster, _follower(run)
+    count = f"SELECT COUNT(*) FROM {table}"
+    run.wait(
+        f"{table} has rows",
+        lambda: cluster.plain_cursor(name).execute(count).fetchone()[0],
+    )
+    cluster.kill(name)
+    cluster.plain_cursor(name).execute(f"UPDATE {table} SET {assignment}")
+    disk = cluster.world.hosts[name].disk
+    disk.restore(disk.copy())  # The checkers now know that the file is damaged.
+    cluster.start(name)
+
+
+def _ask(run: ScriptedRun, leader: str, call: str, **args: str) -> None:
+    run.cluster.ask(leader, call, **args).addErrback(lambda f: f.trap(Refused))
+
+
+def _ready_leader(run: ScriptedRun) -> str:
+    """Wait until the shard's leader accepts a change of members."""
+    leader = _leader(run)
+    run.wait("members may change", lambda: _raft(run, leader).may_change)
+    return leader
+
+
+def _add_replica(run: ScriptedRun, leader: str) -> str:
+    """Start a new replica, and ask the leader to add it."""
+    member = run.cluster.provide(SHARD)
+    run.cluster.start(member.name)
+    _ask(run, leader, "add_replica", name=member.name, address=member.address)
+    return member.name
+
+
+def _add_voter(run: ScriptedRun) -> str:
+    name = _add_replica(run, _ready_leader(run))
+    run.wait(f"{name} votes", lambda: name in run.cluster.roster(SHARD).voters)
+    return name
+
+
+def _log_removal_alone(run: ScriptedRun, leader: str, name: str) -> None:
+    """Cut the leader off, and have it sync a removal that no follower receives."""
+    raft, committed = _raft(run, leader), run.cluster.roster(SHARD).index
+    run.cluster.world.network.partition([leader], _others(run, leader))
+    _ask(run, leader, "remove_replica", name=name)
+    run.wait(
+        "the removal is synced",
+        lambda: committed < raft.rosters.latest.index <= raft.synced_index,
+    )
+
+
+def _return_by_snapshot(run: ScriptedRun, name: str) -> None:
+    """Start a stopped follower once the leader has compacted all that it has now."""
+    log = _raft(run, _leader(run)).log
+    last_index = log.last_index
+    run.wait("the log is compacted", lambda: log.base_index > last_index)
+    run.cluster.start(name)
+
+
+def _depose_preferred(run: ScriptedRun) -> str:
+    """Have the preferred replica follow another leader; return its name."""
+    preferred, other, _ = run.cluster.roster(SHARD).members
+    if _leader(run) == preferred:
+        run.cluster.replicas[preferred].transfer(other)
+    _commit_beyond(run, preferred, _raft(run, _leader(run, preferred)).commit_index)
+    return preferred
+
+
+# --- Elections and the log -----------------------------------------------------------
+
+
+def reelect_with_uncommitted_entry(run: ScriptedRun) -> None:
+    """A leader is elected again while only it has an entry of its previous term."""
+    run.open_shop()
+    leader = _cut_until_append(run, both_ways=True)
+    followers = _others(run, leader)
+    run.cluster.kill(leader, *followers)
+    network = run.cluster.world.network
+    network.heal()
+    # The checkers look at every tick. Let one pass between two acknowledgements.
+    network.link(followers[0], leader).delay_min = 0.05
+    run.cluster.start(leader, followers[0])
+    _leader(run)
+
+
+def return_with_conflicting_entry(run: ScriptedRun) -> None:
+    """A former leader returns with an entry that a longer log has replaced."""
+    run.open_shop()
+    former = _cut_until_append(run, both_ways=True)
+    last_index = _raft(run, former).log.last_index
+    run.cluster.kill(former)
+    _commit_beyond(run, _leader(run), last_index + 2)
+    run.cluster.world.network.heal()
+    run.cluster.start(former)
+
+
+def depose_leader_with_replicated_entry(run: ScriptedRun) -> None:
+    """A leader steps down without learning that its followers have its last entry."""
+    run.open_shop()
+    former = _cut_until_append(run, both_ways=False)
+    run.wait("it steps down", lambda: not _raft(run, former).leads)
+    _leader(run, other_than=former)
+
+
+def elect_while_preferred_is_behind(run: ScriptedRun) -> None:
+    """The preferred replica campaigns first, but lacks committed entries."""
+    run.open_shop()
+    preferred = _depose_preferred(run)
+    others = _others(run, preferred)
+    last_index = _raft(run, preferred).log.last_index
+    run.cluster.kill(preferred)
+    _commit_beyond(run, _leader(run), last_index + 2)
+    run.cluster.kill(*others)
+    run.cluster.start(preferred, *others)
+    _leader(run)
+
+
+def split_vote(run: ScriptedRun) -> None:
+    """Both followers become candidates in one term, and refuse each other."""
+    run.open_shop()
+    leader = _leader(run)
+    one, other = _others(run, leader)
+    for source, target in ((one, other), (other, one)):
+        run.cluster.world.network.link(source, target).delay_min = 0.15
+    run.cluster.kill(leader)
+    rafts = {name: _raft(run, name) for name in (one, other)}
+    term = max(raft.term for raft in rafts.values())
+    run.wait(
+        "each has voted for itself",
+        lambda: all(r.term > term and r.vote == name for name, r in rafts.items()),
+    )
+
+
+def separate_all_twice(run: ScriptedRun) -> None:
+    """Every replica has to campaign twice without a restart in between."""
+    run.open_shop()
+    network = run.cluster.world.network
+    for _ in range(2):
+        network.heal()
+        run.cluster.run_for(2)
+        network.partition(*([name] for name in run.cluster.roster(SHARD).members))
+        run.cluster.run_for(2)
+        run.wait("nobody leads", lambda: run.cluster.leader(SHARD) is None)
+
+
+def resume_deposed_leader(run: ScriptedRun) -> None:
+    """A paused leader resumes after its successor has committed entries."""
+    run.open_shop()
+    former = _leader(run)
+    replica = run.cluster.replicas[former]
+    replica.gate.inject("pause")
+    run.cluster.world.network.partition([former], _others(run, former))
+    _commit_beyond(run, _leader(run, former), _raft(run, former).log.last_index + 1)
+    replica.gate.inject("resume")
+
+
+def transfer_from_preferred(run: ScriptedRun) -> None:
+    """The preferred replica is healthy, but another one leads."""
+    run.open_shop()
+    _depose_preferred(run)
+
+
+def transfer_with_uncommitted_entry(run: ScriptedRun) -> None:
+    """A leader is told to hand over while its last entry is not committed."""
+    run.open_shop()
+    leader = _cut_until_append(run, both_ways=True)
+    run.cluster.replicas[leader].transfer(_others(run, leader)[0])
+
+
+def catch_up_by_snapshot(run: ScriptedRun) -> None:
+    """A follower returns after the entries that it lacks were compacted."""
+    run.open_shop()
+    name = _follower(run)
+    run.cluster.kill(name)
+    _return_by_snapshot(run, name)
+
+
+def replay_snapshot(run: ScriptedRun) -> None:
+    """A follower receives a snapshot again after it has committed later entries."""
+    cluster = run.cluster
+    replays = Replays(Victims(cluster, cluster.random("script"), SHARD))
+    catch_up_by_snapshot(run)
+    run.wait(
+        "a snapshot is installed",
+        lambda: any("installed a snapshot" in line for line in cluster.logs.lines),
+    )
+    leader = _leader(run)
+    for name in _others(run, leader):
+        _commit_beyond(run, name, _raft(run, leader).commit_index + 5)
+    replays.replay()
+    replays.disarm()
+
+
+# --- Disks ---------------------------------------------------------------------------
+
+
+def damage_log(run: ScriptedRun) -> None:
+    """A follower starts on a log whose entries have other, but valid, timestamps."""
+    run.open_shop()
+    changed = "replace(CAST(command AS TEXT), '[1', '[2')"
+    _damage_follower(run, "log", f"command = CAST({changed} AS BLOB)")
+
+
+def damage_table(run: ScriptedRun) -> None:
+    """A follower starts on a file whose accounts were changed."""
+    run.open_shop()
+    _damage_follower(run, "accounts", "created_at = created_at + 1")
+
+
+def stall_leader_disk(run: ScriptedRun) -> None:
+    """The leader applies entries that its own disk lacks, while customers search."""
+    run.open_shop()
+    for _ in range(4):
+        leader = _leader(run)
+        run.cluster.world.hosts[leader].disk.stall(0.5)
+        run.cluster.run_for(0.6)
+
+
+def elect_with_empty_disk(run: ScriptedRun) -> None:
+    """A follower loses its disk; elections come before and after it is admitted."""
+    run.open_shop()
+    cluster, name = run.cluster, _follower(run)
+    members = cluster.roster(SHARD).members
+    log = _raft(run, _leader(run)).log
+    run.wait("the log is compacted", lambda: log.base_index > 0)
+    cluster.kill(*members)
+    cluster.world.hosts[name].disk.wipe()
+    cluster.start(*members)
+    _leader(run)
+    # Some mutants never admit it. The liveness checks report that.
+    if run.run_until(lambda: cluster.all_count(SHARD), 3):
+        cluster.kill(_leader(run))
+
+
+def fail_table_write(run: ScriptedRun) -> None:
+    """One write to a follower's table of carts fails."""
+    run.open_shop()
+    hooks = run.cluster.world.hosts[_follower(run)].disk.before
+
+    def fail(sql: str) -> None:
+        if sql.startswith(WRITES) and " carts" in sql:
+            del hooks[fail]
+            raise sqlite3.OperationalError("disk I/O error")
+
+    hooks[fail] = None
+    run.wait("the write has failed", lambda: fail not in hooks)
+
+
+# --- Calls ---------------------------------------------------------------------------
+
+
+def lose_checkout_request(run: ScriptedRun) -> None:
+    """A checkout never reaches the inventory; the customer gives up, and the shard's
+    leader crashes."""
+    run.open_shop()
+    leader = _leader(run)
+    _cut_at_message(run, leader, INVENTORY, b'"take"')
+    _give_up_calls(run)
+    run.cluster.kill(leader)
+
+
+def lose_checkout_decision(run: ScriptedRun) -> None:
+    """The inventory takes stock for an order, but its answer is lost; the customer
+    gives up, and the shard's leader crashes."""
+    run.open_shop()
+    leader = _leader(run)
+    _cut_at_message(run, INVENTORY, leader, b'"taken"')
+    _give_up_calls(run)
+    run.cluster.kill(leader)
+
+
+def crash_shard_before_reply(run: ScriptedRun) -> None:
+    """The whole shard crashes with a replicated write that nobody was told of."""
+    run.open_shop()
+    _cut_until_append(run, both_ways=False)
+    run.cluster.run_for(0.05)
+    run.cluster.kill(*run.cluster.roster(SHARD).members)
+    _give_up_calls(run)
+
+
+def check_out_at_wrong_total(run: ScriptedRun) -> None:
+    """A customer confirms a total that the cart does not have."""
+    run.open_shop()
+    run.crowd.stop()
+    run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
+    device, item = run.crowd.devices[0], run.crowd.share.items[0]
+    run.cluster.do(run.crowd.operator.put(item, 10))
+    run.cluster.do(device.empty_cart())
+    for call, args in (
+        ("add_to_cart", {"item": item, "quantity": 1}),
+        ("checkout", {"expected_total": 1}),
+    ):
+        run.cluster.do(device.do(device.user, call, args, key=device.key()))
+
+
+def take_out_too_much_stock(run: ScriptedRun) -> None:
+    """The operator lowers an item's stock by more than there is."""
+    run.open_shop()
+    run.crowd.stop()
+    run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
+    operator, item = run.crowd.operator, run.crowd.share.items[0]
+    run.cluster.do(operator.put(item, 10))
+    run.cluster.do(operator.change_stock(item, -11))
+
+
+def log_in_before_operator_exists(run: ScriptedRun) -> None:
+    """The operator logs in while the inventory is still hashing the first password."""
+    host = run.cluster.world.hosts[INVENTORY]
+
+    def slowly(*call: Any) -> Any:
+        return deferLater(host.seams.clock, 0.5, *call)
+
+    host.seams = replace(host.seams, in_thread=slowly)
+    run.open_shop()
+
+
+# --- Members -------------------------------------------------------------------------
+
+
+def change_members_too_early(run: ScriptedRun) -> None:
+    """Changes are requested at the moment of an election, and two at once."""
+    run.open_shop()
+    former, successor = _leader(run), _follower(run)
+    run.cluster.replicas[former].transfer(successor)
+    run.wait("an election is won", lambda: _raft(run, successor).leads)
+    name = _add_replica(run, successor)
+    added = run.cluster.topology.member(name)
+    leader = _ready_leader(run)
+    _ask(run, leader, "add_replica", name=added.name, address=added.address)
+    _ask(run, leader, "remove_replica", name=former)
+
+
+def leave_leader_with_learner(run: ScriptedRun) -> None:
+    """A leader reaches a learner, but none of the other voters."""
+    run.open_shop()
+    leader = _ready_leader(run)
+    voters = _others(run, leader)
+    name = _add_replica(run, leader)
+    run.wait("a learner", lambda: name in run.cluster.roster(SHARD).learners)
+    run.cluster.world.network.partition([leader], voters)
+
+
+def abandon_removal(run: ScriptedRun) -> None:
+    """A leader logs a removal that nobody receives, restarts, and has to drop it."""
+    run.open_shop()
+    added = _add_voter(run)
+    former = _ready_leader(run)
+    _log_removal_alone(run, former, added)
+    run.cluster.kill(former)
+    run.cluster.start(former)
+    _leader(run, other_than=former)
+    run.cluster.world.network.heal()
+
+
+def add_voter_while_follower_is_away(run: ScriptedRun) -> None:
+    """A follower learns of a new voter only from a snapshot."""
+    run.open_shop()
+    name = _follower(run)
+    run.cluster.kill(name)
+    _add_voter(run)
+    _return_by_snapshot(run, name)
+
+
+def remove_leader_with_slow_follower(run: ScriptedRun) -> None:
+    """A leader removes itself while one of the two other voters cannot sync."""
+    run.open_shop()
+    leader = _ready_leader(run)
+    run.cluster.world.hosts[_follower(run)].disk.stall(0.5)
+    _ask(run, leader, "remove_replica", name=leader)
+    run.wait("it is removed", lambda: leader not in run.cluster.roster(SHARD).members)
+
+
+def campaign_after_own_removal(run: ScriptedRun) -> None:
+    """A replica that has logged its own removal campaigns, and only one voter runs."""
+    run.open_shop()
+    leader = _ready_leader(run)
+    followers = _others(run, leader)
+    _log_removal_alone(run, leader, leader)
+    run.cluster.kill(leader, *followers)
+    run.cluster.world.network.heal()
+    run.cluster.start(leader, followers[0])
+
+
+# --- Upgrades ------------------------------------------------------------------------
+
+
+def lead_old_followers(run: ScriptedRun) -> None:
+    """The shard's leader has the new release, and its followers have the old one."""
+    preferred, *others = run.cluster.roster(SHARD).members
+    run.cluster.behind.update(others)
+    run.open_shop()
+    run.wait("the new release leads", lambda: run.cluster.leader(SHARD) == preferred)
+
+
+def return_with_old_release(run: ScriptedRun) -> None:
+    """The old release is started on an empty disk after its group was upgraded."""
+    run.open_shop()
+    cluster, name = run.cluster, _follower(run)
+    run.wait("the upgrade", lambda: cluster.replicas[name].version == versions.NEWEST)
+    cluster.kill(name)
+    cluster.world.hosts[name].disk.wipe()
+    cluster.behind.add(name)
+    cluster.start(name)

@@ -1,0 +1,132 @@
+"""Fault profiles: simulator runs whose options are fixed, whatever the seed is.
+
+``cartnet simulate`` draws its options from the seed. A profile states them, and leaves
+only delays, victims and the customers' choices to the seed. A test that uses a profile
+therefore keeps its meaning when a change to the product alters every history.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from typing_extensions import override
+
+from cartnet.simulator.disk import Speed
+from cartnet.simulator.options import Options
+from cartnet.simulator.run import Outcome, Run
+
+WAIT_SECONDS_MAX = 20.0
+
+DEFAULTS = Options(
+    sizes={"lb": 1, "s1": 3, "it": 1},
+    heartbeat=0.1,
+    election_timeout=0.6,
+    request_timeout=1.0,
+    log_kept=10_000,
+    lexical=False,
+    delay_min=0.000_2,
+    delay_mean=0.000_5,
+    split=0.02,
+    disk=Speed(job=0.000_1, sync=0.001),
+    target="s1",
+    faults=(),
+    pause_seconds=0.3,
+    users=2,
+    think_seconds=0.05,
+    stock=100,
+)
+"""A cheap cluster: only the shard is replicated, and only the shard has faults."""
+
+
+class NotReached(Exception):
+    """A script did not reach the situation that it is meant to test."""
+
+
+class ScriptedRun(Run):
+    """A run whose faults come from a script. Healing and all checks are as usual."""
+
+    def __init__(
+        self,
+        seed: int,
+        options: Options,
+        script: Script,
+        trace: Callable[[str], None] | None = None,
+    ) -> None:
+        super().__init__(seed, options, trace)
+        self._script = script
+
+    @override
+    def safety(self, seconds: float) -> None:
+        self._script(self)
+        self.cluster.run_for(seconds)
+        self.crowd.check()
+
+    def open_shop(self) -> None:
+        """Start the cluster and the customers, and wait until they have logged in."""
+        self.cluster.start()
+        self.cluster.run_until_serving()
+        self.crowd.begin()
+        callers = (*self.crowd.devices, self.crowd.operator)
+        self.wait("all have logged in", lambda: all(c.session for c in callers))
+
+    def wait(self, situation: str, condition: Callable[[], object]) -> None:
+        """Run until ``condition`` is true.
+
+        :raises NotReached: it did not become true in time.
+        """
+        if not self.run_until(condition, WAIT_SECONDS_MAX):
+            raise NotReached(situation)
+
+    def run_until(self, condition: Callable[[], object], seconds_max: float) -> bool:
+        """Run until ``condition`` is true; return whether that happened in time."""
+        clock = self.cluster.world.clock
+        reached = clock.run_while(lambda: not condition(), seconds_max=seconds_max)
+        self.cluster.check()
+        self.crowd.check()
+        return reached
+
+
+Script = Callable[[ScriptedRun], None]
+
+
+@dataclass(frozen=True)
+class Profile:
+    """The cluster, workload and faults of a run.
+
+    :ivar seconds: how long random faults strike, or how long the run continues after
+        its script.
+    :ivar script: starts the cluster and injects faults, in place of the random ones.
+    :ivar upgrade: whether the cluster is upgraded from a former release.
+    """
+
+    options: Options
+    seconds: float
+    script: Script | None = None
+    upgrade: bool = False
+
+    def run(self, seed: int, former: Path | None = None) -> Outcome:
+        """:param former: the source of the former release; an upgrade needs it."""
+        options = self.options
+        if self.upgrade:
+            assert former is not None
+            options = replace(options, former=former)
+        if self.script is None:
+            return Run(seed, options).run(self.seconds / 60)
+        return ScriptedRun(seed, options, self.script).run(self.seconds / 60)
+
+
+def random_faults(
+    *faults: str, seconds: float = 5.0, upgrade: bool = False, **options: Any
+) -> Profile:
+    """Return a profile in which these kinds of fault strike at random."""
+    return Profile(replace(DEFAULTS, faults=faults, **options), seconds, None, upgrade)
+
+
+def scripted(
+    script: Script, *, seconds: float = 1.0, upgrade: bool = False, **options: Any
+) -> Profile:
+    """Return a profile whose faults come from a script."""
+    return Profile(replace(DEFAULTS, **options), seconds, script, upgrade)
