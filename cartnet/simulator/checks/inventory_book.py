@@ -81,7 +81,7 @@ class InventoryBook(LogBook):
         elif what == "set_operator_password":
             if not self.accounts or command.get("replace"):
                 self.accounts["operator"] = command["password_hash"], None
-        elif self._founded and what != "note_ahead":
+        elif self._founded and what not in ("note_ahead", "record_currency"):
             self._do(index, what, command)
         if self.table != self._tables[-1]:
             self._indexes.append(index)

@@ -45,7 +45,7 @@ class ShardBook(LogBook):
         command = self.read(payload)
         what = command.pop("do")
         match what:
-            case "note_ahead":
+            case "note_ahead" | "record_currency":
                 pass
             case "found":
                 self.group_id = self.group_id or command["group_id"]

@@ -1,4 +1,4 @@
-"""``python -m tests.simulator.mutants``: search for each mutant, or measure its plan."""
+"""``python -m tests.simulator.mutants``: search for mutants, or measure the plans."""
 
 from __future__ import annotations
 
