@@ -112,7 +112,7 @@ class Merchant(Caller):
         paid = await self._handle("confirm_payment", order, args)
         if paid.ending != "ok":
             return
-        answer = {**paid.answer, "pay_by": None}
+        answer = _payment_outcome(paid.answer)
         known = self._paid.setdefault((order["id"], reference), answer)
         self.tally.require(
             "O2 the same payment has the same answer for good",
@@ -164,6 +164,19 @@ class Merchant(Caller):
     @override
     def _otherwise(self, operation: Operation) -> dict[str, Any]:
         return {**operation.args, "note": "another"}
+
+
+def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
+    """Return the parts of a payment's answer that are the same for every caller.
+
+    A token that may only confirm payments is not told who the customer is.
+    """
+    return {
+        **unchanging(order),
+        **{name: order[name] for name in ("status", "delivery", "payment")},
+        "contact": None,
+        "changes": [(change["at"], change["what"]) for change in order["changes"]],
+    }
 
 
 def _other(reference: str) -> str:

@@ -432,6 +432,7 @@ def change_members_too_early(run: ScriptedRun) -> None:
     run.wait("an election is won", lambda: _raft(run, successor).leads)
     name = _add_replica(run, successor)
     added = run.cluster.topology.member(name)
+    run.cluster.run_for(0.3)  # A leader removes nobody until it has heard the others.
     leader = _ready_leader(run)
     _ask(run, leader, "add_replica", name=added.name, address=added.address)
     _ask(run, leader, "remove_replica", name=former)
