@@ -25,9 +25,10 @@ from cartnet.limits import (
 )
 from cartnet.observability.terminal import complain
 from cartnet.postgresql.connections import Connections
+from cartnet.postgresql.heartbeat import Heartbeat
 from cartnet.postgresql.leadership import Leadership
 from cartnet.postgresql.news import News
-from cartnet.postgresql.schema import create
+from cartnet.postgresql.schema import OtherShards, create
 from cartnet.postgresql.store import DatabaseStore
 from cartnet.storage.folders import make_folder
 
@@ -79,7 +80,8 @@ class DatabaseGroups:
         self._in_thread = seams.in_thread
         self._data = configuration.data
         self._connections = Connections(reactor, seams.in_thread, configuration.engine)
-        self._news = News(self._connections, seams.clock, self._heard)
+        self._news = News(self._connections, seams.clock, self._heard, logger)
+        self._heartbeat = Heartbeat(topology, self._connections, seams.clock, logger)
         self._looks = 0
         self._logger = logger
         self._broken = broken
@@ -123,7 +125,7 @@ class DatabaseGroups:
         self._leadership: Leadership | None = None
         if beside is not None:
             self._leadership = Leadership(
-                self._connections, seams.clock, beside.led, beside.deposed
+                self._connections, seams.clock, beside.led, beside.deposed, logger
             )
         self.directory = self._store(topology.balancers, seams)
         # The router asks this one for homes, and is asked by it for all else.
@@ -156,7 +158,7 @@ class DatabaseGroups:
         store = DatabaseStore(
             self._name,
             group,
-            self._topology.inventory,
+            self._topology,
             self._connections,
             seams,
             self._timeout,
@@ -193,12 +195,6 @@ class DatabaseGroups:
         Another server may lack what its predecessor had: whoever follows asks anew.
         """
         reachable = self._connections.reachable
-        if reachable != self._was_reachable:
-            if reachable:
-                self._logger.info("the database answers again")
-            else:
-                why = self._connections.trouble
-                self._logger.warn("the database does not answer: {why}", why=why)
         if reachable and not self._was_reachable:
             for client in self.clients.values():
                 client.renew()
@@ -232,14 +228,18 @@ class DatabaseGroups:
                 break
             except Exception as error:
                 # It may come up later than this, or another process be at it, too.
+                if isinstance(error, OtherShards):  # Other errors may name hosts.
+                    self._connections.trouble = f"the database does not fit: {error}"
                 if str(error) != told:
                     told = str(error)
                     self._logger.warn("the database is waited for: {why}", why=told)
                     complain(f"cartnet: the database is waited for: {told.strip()}")
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
+        self._connections.trouble = None
         for calls in self._calls.values():
             calls.led()
         self._was_reachable = True
+        self._heartbeat.start().addErrback(self._broken)
         self._catalogue.start()
         self._news.start()
         if self._leadership is not None:
@@ -252,6 +252,7 @@ class DatabaseGroups:
         for loop in (self._looking, self._tidying):
             if loop.running:
                 loop.stop()
+        self._heartbeat.stop()
         self._catalogue.stop()
         self._news.stop()
         if self._leadership is not None:

@@ -24,9 +24,9 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.consensus.messages import PeerMessage
+    from cartnet.postgresql.store import DatabaseStore
     from cartnet.replica.ports import Caller, Calls
     from cartnet.seams import Seams
-    from cartnet.shop.store import Store
     from cartnet.supervisor.hosting import HostedReplica
     from cartnet.wire.arguments import Supervise
     from cartnet.wire.requests import Request
@@ -41,7 +41,7 @@ class Front:
     def __init__(
         self,
         name: str,
-        store: Store,
+        store: DatabaseStore,
         calls: Calls,
         opened: Callable[[], Deferred[None]],
         seams: Seams,
@@ -134,6 +134,7 @@ class Front:
             uptime_seconds=round(self._seams.clock.seconds() - self._began, 3),
             version=self._store.version,
             speaks=versions.NEWEST,
+            not_ready=self._store.trouble,
         )
 
     def transfer(self, target: str) -> NoReturn:

@@ -9,6 +9,8 @@ Read in this order::
     schema.py       one schema a group, with the tables of its objects
     objects.py      the objects of one transaction
     locking.py      what a command may change, locked in one order
+    restores.py     skips ids that a restored database may have handed out before
+    heartbeat.py    a regular write, which shows whether the database is ready
     applying.py     what a command does within its transaction
     store.py        a group whose commands are transactions, whatever ends meanwhile
     news.py         what other processes have changed

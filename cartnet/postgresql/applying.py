@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.postgresql import restores
 from cartnet.postgresql.dialect import GroupCursor
 from cartnet.postgresql.locking import know, lock, lock_items
 from cartnet.postgresql.objects import NEXT, Objects
@@ -84,12 +85,15 @@ class Applying:
         """Do a command, and what follows from it at once.
 
         :raises Refused: nothing is to be done.
+        :raises cartnet.postgresql.restores.UncheckedServer: nothing was done yet.
         """
         founds = isinstance(command, Found | NoteAhead)
         objects = self._objects(transaction, self._group, now, founds=founds)
         lock(objects, command)
         # Behind the lock: of one user's commands the later one has the higher index.
-        drawn = objects.cursor.draw("log_index")
+        drawn = restores.draw_index(
+            objects.cursor, self._group.name, self._inventory.name
+        )
         know(objects, command)
         index = drawn()
         objects.know(LastOrder(events=NEXT - 1))

@@ -46,6 +46,7 @@ def opened(target: str, *, writes: bool) -> Iterator[Database]:
         with psycopg.connect(
             target,
             target_session_attrs="read-write",  # A standby may be behind.
+            prepare_threshold=None,  # There may be a pooler in between.
             connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
             application_name="cartnet copy",
             client_encoding="UTF8",
@@ -67,6 +68,10 @@ class Database:
         """The schemas that have tables, a shop's among them."""
         found = self._connection.execute("SELECT DISTINCT schemaname FROM pg_tables")
         return {name for (name,) in found.fetchall()}
+
+    def shards(self) -> set[str]:
+        """Return the names of the shop's shards, whatever the configuration says."""
+        return schema.shards(self._connection)
 
     def create(self, topology: Topology) -> None:
         """Make the tables of all groups."""

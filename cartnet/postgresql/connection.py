@@ -30,6 +30,8 @@ Statement = tuple[bytes, tuple[Any, ...]]
 
 Rows = list[tuple[Any, ...]]
 
+BACKEND_PID: Final = b"SELECT pg_backend_pid()"
+
 _LOADERS: Final[dict[int, Callable[[bytes], Any]]] = {
     20: int,  # bigint
     23: int,  # integer: what a written number is
@@ -49,6 +51,10 @@ class Lost(Exception):
     def __init__(self, why: str = "", *, unknown: bool = False) -> None:
         super().__init__(why)
         self.unknown = unknown
+
+
+class ReadOnly(Lost):
+    """The server answers, but takes no writes."""
 
 
 @dataclass(eq=False)
@@ -72,6 +78,10 @@ class Connection:
     :ivar open: whether it can be used.
     :ivar ended: fires once it cannot.
     :ivar heard: told what others notify of, once it listens.
+    :ivar pooled: whether a pooler such as PgBouncer is in between, which may give each
+        transaction to another server session. Nothing may then be left in a session:
+        no prepared statement, setting, lock or ``LISTEN``.
+    :ivar server_version: such as 150004 for 15.4.
     """
 
     def __init__(self, reactor: Any, connection: psycopg.Connection[Any]) -> None:
@@ -88,9 +98,17 @@ class Connection:
         self.ended: Deferred[None] = Deferred()
         self.heard: Callable[[str], None] | None = None
         self.open = True
+        self.pooled = True  # Until `detect_pooler` knows better.
+        self.server_version = self._pgconn.server_version
         self._pgconn.nonblocking = 1
         self._pgconn.enter_pipeline_mode()
         reactor.addReader(self)
+
+    async def detect_pooler(self) -> None:
+        """Set :attr:`pooled`. A pooler announces a process id that it has made up."""
+        announced = self._pgconn.backend_pid
+        (((actual,),),) = await self.ask([(BACKEND_PID, ())])
+        self.pooled = actual != announced
 
     def ask(self, statements: Sequence[Statement]) -> Deferred[list[Rows]]:
         """Send statements; fire with the rows of each.
@@ -116,7 +134,8 @@ class Connection:
         self, question: _Question, sql: bytes, parameters: list[bytes | None]
     ) -> None:
         name = self._prepared.get(sql)
-        if name is None and self._names < DATABASE_STATEMENTS_PREPARED_MAX:
+        prepares = not self.pooled and self._names < DATABASE_STATEMENTS_PREPARED_MAX
+        if name is None and prepares:
             self._names += 1
             name = self._prepared[sql] = b"s%d" % self._names
             self._pgconn.send_prepare(name, sql)
@@ -127,9 +146,16 @@ class Connection:
             self._pgconn.send_query_prepared(name, parameters)
         question.expected.append(None)
 
-    def tell(self, statement: Statement) -> None:
-        """Send a statement whose outcome nobody waits for."""
-        self.ask([statement]).addErrback(lambda failure: failure.trap(Error, Lost))
+    async def finish(self, statement: Statement) -> None:
+        """End a transaction whose outcome does not matter, without waiting if possible.
+
+        A pooler takes the session back when a transaction ends, so it must not have
+        been sent part of the next transaction by then.
+        """
+        asked = self.ask([statement])
+        asked.addErrback(lambda failure: failure.trap(Error, Lost))
+        if self.pooled:
+            await asked
 
     def close(self) -> None:
         """End it; the database undoes a transaction that has not ended."""

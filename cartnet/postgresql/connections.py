@@ -11,12 +11,12 @@ from twisted.python.failure import Failure
 
 from cartnet.limits import (
     DATABASE_CONNECT_SECONDS_MAX,
-    DATABASE_LOCK_SECONDS_MAX,
     DATABASE_READERS_MAX,
     DATABASE_SILENCE_SECONDS_MAX,
     DATABASE_WRITERS_MAX,
 )
-from cartnet.postgresql.connection import Connection, Lost
+from cartnet.postgresql.connection import BACKEND_PID, Connection, Lost, ReadOnly
+from cartnet.postgresql.transaction import set_timeouts
 
 T = TypeVar("T")
 
@@ -29,7 +29,7 @@ class Connections:
     """Hands out connections, each to one user at a time.
 
     :ivar reachable: whether the database has answered last time.
-    :ivar trouble: why it had not.
+    :ivar trouble: why it takes no writes, according to the heartbeat, or None.
     """
 
     def __init__(
@@ -52,13 +52,16 @@ class Connections:
         self._idle: list[Connection] = []
         self._lent: set[Connection] = set()
         self.reachable = False
-        self.trouble = ""
+        self.trouble: str | None = None
 
     async def prepare(self, job: Callable[[psycopg.Connection[Any]], None]) -> None:
         """Do what comes before all else, in a thread, on a connection of its own."""
 
         def do() -> float:
             with self._connect() as connection:
+                pid = connection.execute(BACKEND_PID).fetchone()
+                if pid == (connection.info.backend_pid,):  # There is no pooler.
+                    connection.execute(set_timeouts(local=False))
                 job(connection)
                 (row,) = connection.execute(_CLOCK).fetchall()
                 return float(row[0])
@@ -137,17 +140,34 @@ class Connections:
             # To look a name up takes a thread, and so does psycopg until it is there.
             made = await self._in_thread(self._connect)
         except psycopg.OperationalError as error:
-            raise Lost(str(error)) from None
+            # Only libpq's message tells why it rejected a host.
+            kind = ReadOnly if "session is read-only" in str(error) else Lost
+            raise kind(str(error)) from None
         if self._stopped:
             made.close()
             raise Lost
-        return Connection(self._reactor, made)
+        return await self._set_up(Connection(self._reactor, made))
+
+    async def _set_up(self, connection: Connection) -> Connection:
+        """Ask from the reactor: a pooler can keep a query waiting for minutes."""
+        self._lent.add(connection)
+        try:
+            await connection.detect_pooler()
+            if not connection.pooled:
+                await connection.ask([(set_timeouts(local=False), ())])
+        except Exception:
+            connection.close()
+            raise
+        finally:
+            self._lent.remove(connection)
+        return connection
 
     def _connect(self) -> psycopg.Connection[Any]:
-        connection = psycopg.connect(
+        return psycopg.connect(
             self._target,
             target_session_attrs="read-write",  # Of several hosts the one that leads.
             autocommit=True,  # Jobs say themselves where a transaction begins.
+            prepare_threshold=None,  # There may be a pooler in between.
             connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
             # A host that has vanished must not keep a connection.
             tcp_user_timeout=1_000 * DATABASE_SILENCE_SECONDS_MAX,
@@ -157,10 +177,3 @@ class Connections:
             application_name="cartnet",
             client_encoding="UTF8",  # Whatever the database calls its own.
         )
-        # Whoever vanishes in the middle of a transaction must not keep its locks.
-        for setting, seconds in (
-            ("idle_in_transaction_session_timeout", DATABASE_SILENCE_SECONDS_MAX),
-            ("lock_timeout", DATABASE_LOCK_SECONDS_MAX),
-        ):
-            connection.execute(f"SET {setting} = '{seconds}s'".encode())
-        return connection

@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from psycopg import Error
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import TimeoutError as NoAnswer
 from twisted.internet.task import deferLater
 
 from cartnet.limits import DATABASE_LEADER_SECONDS, DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgresql.connection import Lost
+from cartnet.postgresql.transaction import WRITE
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
 
     from cartnet.postgresql.connection import Connection
     from cartnet.postgresql.connections import Connections
@@ -23,13 +25,23 @@ if TYPE_CHECKING:
 _KEY: Final = int.from_bytes(b"cartnet")
 """What the lock is known by, among others in the same database."""
 
-_TRY: Final = (b"SELECT pg_try_advisory_lock($1::bigint)::int", (_KEY,))
+_IDLE_SECONDS: Final = 2 * DATABASE_SILENCE_SECONDS_MAX
+"""A host that has vanished keeps the lock this long. It stops leading sooner."""
 
-# A host that has vanished keeps the lock for so long, and knows before that it has not.
-_IMPATIENT: Final = (
-    f"SET idle_session_timeout = '{2 * DATABASE_SILENCE_SECONDS_MAX}s'".encode(),
-    (),
+_TRY_IN_SESSION: Final = (
+    (f"SET idle_session_timeout = '{_IDLE_SECONDS}s'".encode(), ()),
+    (b"SELECT pg_try_advisory_lock($1::bigint)::int", (_KEY,)),
 )
+_TRY_IN_TRANSACTION: Final = (
+    (WRITE, ()),
+    (
+        f"SET LOCAL idle_in_transaction_session_timeout = '{_IDLE_SECONDS}s'".encode(),
+        (),
+    ),
+    (b"SELECT pg_try_advisory_xact_lock($1::bigint)::int", (_KEY,)),
+)
+
+_IDLE_SESSION_TIMEOUT_SINCE: Final = 14_00_00
 
 
 class Leadership:
@@ -44,12 +56,15 @@ class Leadership:
         clock: IReactorTime,
         began: Callable[[], None],
         ended: Callable[[], None],
+        logger: Logger,
     ) -> None:
         """:param ended: called once for each ``began``, also where this is stopped."""
         self._connections = connections
         self._clock = clock
         self._began = began
         self._ended = ended
+        self._logger = logger
+        self._last_error = ""
         self._standing: Deferred[None] | None = None
 
     def start(self) -> None:
@@ -64,24 +79,53 @@ class Leadership:
 
     async def _stand(self) -> None:
         while True:
-            with suppress(Lost, Error):
+            try:
                 await self._connections.lend(self._lead)
+            except (Lost, NoAnswer, Error) as error:
+                self._report(error)
             # Others are sooner.
             await deferLater(self._clock, 2 * DATABASE_LEADER_SECONDS)
 
+    def _report(self, error: Exception) -> None:
+        why = "no answer" if isinstance(error, NoAnswer) else str(error).strip()
+        if why != self._last_error:
+            self._last_error = why
+            self._logger.warn(
+                "this process cannot run mail, webhooks and backups: {why}", why=why
+            )
+
     async def _lead(self, connection: Connection) -> None:
         try:
-            await connection.ask([_IMPATIENT])
-            while not await self._is_ours(connection):
+            while not await _try_lock(connection):
+                self._last_error = ""
                 await deferLater(self._clock, DATABASE_LEADER_SECONDS)
+            self._last_error = ""
             connection.ended.addCallback(lambda _: self._ended())
             self._began()
-            while await self._is_ours(connection):
+            while True:
                 await deferLater(self._clock, DATABASE_LEADER_SECONDS)
+                # A pooler keeps the connection open even if its server has vanished.
+                await connection.ask([(b"SELECT 1", ())]).addTimeout(
+                    _IDLE_SECONDS - 2 * DATABASE_LEADER_SECONDS, self._clock
+                )
         finally:
             connection.close()
 
-    async def _is_ours(self, connection: Connection) -> bool:
-        """Ask for the lock, again if it is ours: the server hears that we are there."""
-        (((is_ours,),),) = await connection.ask([_TRY])
-        return bool(is_ours)
+
+async def _try_lock(connection: Connection) -> bool:
+    """Take the lock if it is free, and return whether it was.
+
+    The session holds it where possible, since administrators watch for long
+    transactions. But a pooler shares sessions, and PostgreSQL 13 cannot time an idle
+    one out. There an open transaction holds the lock. Both kinds exclude each other.
+    """
+    in_session = (
+        not connection.pooled
+        and connection.server_version >= _IDLE_SESSION_TIMEOUT_SINCE
+    )
+    *_, ((taken,),) = await connection.ask(
+        _TRY_IN_SESSION if in_session else _TRY_IN_TRANSACTION
+    )
+    if not taken and not in_session:
+        await connection.ask([(b"ROLLBACK", ())])
+    return bool(taken)

@@ -16,12 +16,15 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
 
     from cartnet.postgresql.connection import Connection
     from cartnet.postgresql.connections import Connections
 
 _LISTEN: Final = (b"LISTEN cartnet", ())
 _TELL: Final = b"SELECT pg_notify('cartnet', $1)"
+
+_RETRY_AFTER_ERROR_SECONDS: Final = 60.0
 
 
 class News:
@@ -36,19 +39,23 @@ class News:
         connections: Connections,
         clock: IReactorTime,
         heard: Callable[[str], None],
+        logger: Logger,
     ) -> None:
         """:param heard: told each group's name."""
         self._connections = connections
         self._clock = clock
         self._heard = heard
+        self._logger = logger
+        self._last_error = ""
         self._changed: set[str] = set()
+        self._sending = False
         self._connection: Connection | None = None
         self._listening: Deferred[None] | None = None
 
     @property
     def comes(self) -> bool:
         """Whether changes are heard of as they happen."""
-        return self._connection is not None
+        return self._connection is not None and not self._connection.pooled
 
     def start(self) -> None:
         self._listening = Deferred.fromCoroutine(self._listen())
@@ -59,16 +66,31 @@ class News:
             self._listening.cancel()
 
     async def _listen(self) -> None:
-        """Listen for as long as there is a database, and it can tell."""
-        with suppress(Error):
-            while True:
+        """Listen whenever the database allows it. The heartbeat reports outages."""
+        while True:
+            try:
                 with suppress(Lost):
                     await self._connections.lend(self._hear)
-                await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
+            except Error as error:
+                self._report(error)
+                await deferLater(self._clock, _RETRY_AFTER_ERROR_SECONDS)
+            await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
+
+    def _report(self, error: Error) -> None:
+        why = str(error).strip()
+        if why != self._last_error:
+            self._last_error = why
+            self._logger.warn(
+                "the database passes on no notifications, so processes see each other's"
+                " changes later: {why}",
+                why=why,
+            )
 
     async def _hear(self, connection: Connection) -> None:
-        connection.heard = self._take
-        await connection.ask([_LISTEN])
+        # Behind a pooler this process polls, but still notifies those that listen.
+        if not connection.pooled:
+            await connection.ask([_LISTEN])
+            connection.heard = self._take
         self._connection = connection
         self._changed.clear()
         try:
@@ -85,11 +107,24 @@ class News:
         """Have others hear soon that a group was changed."""
         if self._connection is None:
             return
-        if not self._changed:
-            self._clock.callLater(DATABASE_NEWS_SECONDS, self._send)
         self._changed.add(name)
+        self._schedule()
 
-    def _send(self) -> None:
+    def _schedule(self) -> None:
+        """Send one notification at a time, as a pooler needs it."""
+        if self._changed and not self._sending:
+            self._sending = True
+            self._clock.callLater(
+                DATABASE_NEWS_SECONDS, lambda: Deferred.fromCoroutine(self._send())
+            )
+
+    async def _send(self) -> None:
         names, self._changed = " ".join(sorted(self._changed)), set()
-        if self._connection is not None:
-            self._connection.tell((_TELL, (names,)))
+        try:
+            if self._connection is not None:
+                with suppress(Lost):
+                    await self._connection.ask([(_TELL, (names,))])
+        except Error as error:
+            self._report(error)
+        self._sending = False
+        self._schedule()

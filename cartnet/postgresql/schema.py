@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
 from cartnet import versions
+from cartnet.postgresql import restores
+from cartnet.postgresql.transaction import set_timeouts
 from cartnet.shop.layout import LAYOUTS
 from cartnet.shop.machine import machine_for
 from cartnet.shop.state import Group
@@ -15,7 +16,7 @@ from cartnet.shop.state import Group
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from psycopg import Connection, Cursor
+    from psycopg import Connection
 
     from cartnet.shop.layout import Column, Table
     from cartnet.topology import groups
@@ -38,25 +39,34 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
     """
     cursor = connection.cursor()
     if _version(connection, topology.inventory):
-        _check_shards(topology, cursor)
+        _check_shards(topology, connection)
     # The inventory's are the last ones: where they are, the shop has all its shards.
     for group in (topology.balancers, *topology.shards, topology.inventory):
         version = _version(connection, group)
         if version >= versions.NEWEST:
             continue
+        statements = [each.encode() for each in _statements(group, version)]
         # A table that has rows is changed step by step: others wait for one at a time.
-        with nullcontext() if version else connection.transaction():
-            for statement in _statements(group, version):
-                cursor.execute(statement.encode())
+        # Each step sets its own timeouts, since a pooler keeps none for the session.
+        steps = [[set_timeouts(local=True), each] for each in statements]
+        for step in steps if version else [statements]:
+            with connection.transaction():
+                for statement in step:
+                    cursor.execute(statement)
 
 
-def _check_shards(topology: groups.Topology, cursor: Cursor[Any]) -> None:
-    cursor.execute(
+def shards(connection: Connection[Any]) -> set[str]:
+    """Return the names of the shards that the database has."""
+    found = connection.execute(
         "SELECT table_schema FROM information_schema.tables"
-        " WHERE table_name = 'remembered_keys' AND table_schema <> %s",
-        (topology.inventory.name,),
+        " WHERE table_name IN ('remembered_keys', 'cart_lines')"
+        " GROUP BY table_schema HAVING count(*) = 2"
     )
-    there = sorted(schema for (schema,) in cursor.fetchall())
+    return {schema for (schema,) in found.fetchall()}
+
+
+def _check_shards(topology: groups.Topology, connection: Connection[Any]) -> None:
+    there = sorted(shards(connection))
     named = sorted(shard.name for shard in topology.shards)
     if there and there != named:
         raise OtherShards(
@@ -102,6 +112,8 @@ def _statements(group: groups.Group, version: int) -> Iterator[str]:
         for index in table.indexes:
             name, _, on = index.partition(" ON ")
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
+    if group.kind == "inventory":
+        yield from restores.definitions(group.name, new=not version)
     # The last one: where it is, all is.
     row = replace(Group(), version=versions.NEWEST)
     yield (

@@ -16,6 +16,8 @@ from cartnet.errors import Refused
 from cartnet.limits import DATABASE_RETRY_SECONDS, DATABASE_TRIES_MAX
 from cartnet.postgresql.applying import Applying
 from cartnet.postgresql.connection import Connection, Lost
+from cartnet.postgresql.heartbeat import beat
+from cartnet.postgresql.restores import UncheckedServer
 from cartnet.postgresql.transaction import READ, TIDY, WRITE, Transaction
 from cartnet.shop import accounts, keys, orders
 from cartnet.shop.commands import (
@@ -77,7 +79,7 @@ class DatabaseStore:
         self,
         name: str,
         group: groups.Group,
-        inventory: groups.Group,
+        topology: groups.Topology,
         connections: Connections,
         seams: Seams,
         request_timeout: float,
@@ -86,15 +88,14 @@ class DatabaseStore:
         terms: Terms,
     ) -> None:
         """
-        :param inventory: what a shard's checkouts are taken from.
         :param request_timeout: seconds for which a lost connection is made anew.
         :param changed: told of a group once a command has been done there.
         :param terms: what each order is sold on.
         """
         self.name = name
         self.group = group
-        self._inventory = inventory
-        self._applying = Applying(group, inventory, terms)
+        self._topology = topology
+        self._applying = Applying(group, topology.inventory, terms)
         self._connections = connections
         self._clock = seams.clock
         self._request_timeout = request_timeout
@@ -104,6 +105,11 @@ class DatabaseStore:
     @property
     def leader(self) -> str | None:
         return self.name if self._connections.reachable else None
+
+    @property
+    def trouble(self) -> str | None:
+        """Why the database takes no writes, or None if it does."""
+        return self._connections.trouble
 
     def now(self) -> int:
         return self._connections.now()
@@ -120,7 +126,7 @@ class DatabaseStore:
     def _proposed(self, answer: Answer, command: Command) -> Answer:
         self._changed(self.group)
         if isinstance(command, BeginCheckout | OrderCommand | ExpireOrder):
-            self._changed(self._inventory)  # Its stock, or the feed.
+            self._changed(self._topology.inventory)  # Its stock, or the feed.
         return answer
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
@@ -158,7 +164,6 @@ class DatabaseStore:
                 result = await self._connections.use(job, writes=writes)
             except Lost as lost:
                 self._connections.reachable = False
-                self._connections.trouble = str(lost)
                 unknown = unknown or lost.unknown
                 late = self._clock.seconds() >= deadline
                 if unknown and (late or not again):
@@ -211,7 +216,13 @@ class DatabaseStore:
         def act(transaction: Transaction) -> Answer:
             return self._applying.apply(command, self.now(), transaction)
 
-        return await self._run(WRITE, act, connection)
+        while True:
+            with suppress(UncheckedServer):
+                return await self._run(WRITE, act, connection)
+            try:
+                await beat(self._topology, self._logger, connection)
+            except Lost as lost:
+                raise Lost(str(lost)) from None  # The command itself was not done.
 
     async def _run(
         self, begin: bytes, act: Callable[[Transaction], T], connection: Connection

@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from greenlet import getcurrent, greenlet
 from psycopg import errors
 
-from cartnet.postgresql.connection import Lost
+from cartnet.limits import DATABASE_LOCK_SECONDS_MAX, DATABASE_SILENCE_SECONDS_MAX
+from cartnet.postgresql.connection import Lost, ReadOnly
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -32,6 +33,22 @@ WRITE: Final = b"BEGIN ISOLATION LEVEL READ COMMITTED"
 
 _COMMIT: Final = (b"COMMIT", ())
 _ROLLBACK: Final = (b"ROLLBACK", ())
+
+
+def set_timeouts(*, local: bool) -> bytes:
+    """Return the statement that keeps a vanished process from blocking the others.
+
+    :param local: whether it holds for the transaction only, not for the session.
+    """
+    settings = (
+        ("idle_in_transaction_session_timeout", DATABASE_SILENCE_SECONDS_MAX),
+        ("lock_timeout", DATABASE_LOCK_SECONDS_MAX),
+    )
+    calls = [f"set_config('{name}', '{each}s', {local})" for name, each in settings]
+    return f"SELECT {', '.join(calls)}".encode()
+
+
+_LOCAL_TIMEOUTS: Final = set_timeouts(local=True)
 
 
 def _pause() -> None:
@@ -68,6 +85,8 @@ class Transaction:
         :raises Lost: the connection has ended.
         """
         ends = begun = False
+        if connection.pooled:
+            self.ask(_LOCAL_TIMEOUTS)
         acting = greenlet(act)
         try:
             result = acting.switch(self)
@@ -78,7 +97,7 @@ class Transaction:
             if self._reads:
                 # Nothing was written, so nobody has to wait for that.
                 if begun:
-                    connection.tell(_COMMIT)
+                    await connection.finish(_COMMIT)
             else:
                 ends = begun = True
                 await connection.ask([*self._taken(), _COMMIT])
@@ -86,10 +105,10 @@ class Transaction:
             raise Lost(str(lost), unknown=ends) from None
         except errors.ReadOnlySqlTransaction as error:
             connection.close()  # It led until now: another one does.
-            raise Lost(str(error)) from None
-        except BaseException:
+            raise ReadOnly(str(error)) from None
+        except Exception:
             if begun:
-                connection.tell(_ROLLBACK)
+                await connection.finish(_ROLLBACK)
             raise
         return cast("T", result)
 

@@ -54,7 +54,7 @@ class Server:
 
     def make(self, settings: str = "") -> None:
         """Make its files, with a linguistic collation as most real databases have."""
-        text = ["--encoding=UTF8", "--locale=C"]
+        text = ["--encoding=UTF8", "--locale=C", "--no-sync"]
         if self.has_icu:
             text += ["--locale-provider=icu", "--icu-locale=en-US"]
         self.run("initdb", "-D", self.node, "-U", "postgres", "--auth=trust", *text)
@@ -72,15 +72,18 @@ class Server:
         log = f"{self.node}.log"
         self.run("pg_ctl", "-D", self.node, "-w", "-l", log, action, *options)
 
+    def back_up_to(self, other: Server, *options: str) -> None:
+        """Make another node's files from a base backup of this one."""
+        source = f"host={self.folder} port={self.port} user=postgres"
+        source += f" application_name={other.node}"
+        options += ("--checkpoint=fast", "--no-sync")
+        self.run("pg_basebackup", "-D", other.node, "-d", source, *options)
+        other.configure(f"port = {other.port}\n")
+
     def replicate_to(self, standbys: Sequence[Server]) -> None:
         """Make standbys, of which one has synced whatever is acknowledged."""
         for standby in standbys:
-            source = f"host={self.folder} port={self.port} user=postgres"
-            source += f" application_name={standby.node}"
-            self.run(
-                "pg_basebackup", "-D", standby.node, "-R", "-X", "stream", "-d", source
-            )
-            standby.configure(f"port = {standby.port}\n")
+            self.back_up_to(standby, "--write-recovery-conf")
             standby.control("start")
         names = ", ".join(standby.node for standby in standbys)
         self.configure(f"synchronous_standby_names = 'ANY 1 ({names})'\n")
@@ -118,6 +121,18 @@ def folder() -> Iterator[Path]:
         yield made
     finally:
         shutil.rmtree(made)
+
+
+@contextmanager
+def pair() -> Iterator[tuple[Server, Server]]:
+    """Run a server, and provide a second node that has no files yet."""
+    with running() as first:
+        second = Server(first.folder, *free_ports(1), "n1")
+        try:
+            yield first, second
+        finally:
+            if second.runs:
+                second.control("stop", "-m", "immediate")
 
 
 @contextmanager

@@ -45,7 +45,7 @@ class Shop:
             group.name: DatabaseStore(
                 "here",
                 group,
-                TOPOLOGY.inventory,
+                TOPOLOGY,
                 self.connections,
                 seams,
                 30.0,

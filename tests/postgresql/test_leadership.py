@@ -8,6 +8,7 @@ import pytest
 from twisted.internet import reactor
 from twisted.internet.task import deferLater
 from twisted.internet.threads import deferToThread
+from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 
 from cartnet.postgresql.connections import Connections
@@ -42,6 +43,7 @@ class LeadershipTests(TestCase):
             reactor,
             lambda: self.told.append(name),
             lambda: self.told.append(f"-{name}"),
+            Logger(),
         )
         standing.start()
         self.addCleanup(standing.stop)

@@ -9,6 +9,7 @@ from psycopg import errors
 from twisted.internet import reactor
 from twisted.internet.defer import CancelledError, Deferred, gatherResults
 from twisted.internet.threads import deferToThread
+from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 
 from cartnet.limits import DATABASE_WRITERS_MAX
@@ -185,8 +186,8 @@ class TransactionTests(TestCase):
         )
         self.addCleanup(there.stop)
         await there.prepare(lambda _: None)
-        teller = News(here, reactor, heard.append)
-        listener = News(there, reactor, first.callback)
+        teller = News(here, reactor, heard.append, Logger())
+        listener = News(there, reactor, first.callback, Logger())
         for each in (teller, listener):
             each.start()
             self.addCleanup(each.stop)
