@@ -13,6 +13,8 @@ import pytest
 
 from tests.postgresql.server import BIN, Server, running
 
+pytest_plugins = ["tests.tiers"]
+
 # Where Python is told to write no bytecode, as in many containers, each process that a
 # test starts would compile all of cartnet for itself.
 sys.dont_write_bytecode = False

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.operating import command, leads, node, open_page
@@ -9,6 +10,7 @@ from tests.browser.test_shop import item, line, quantity
 from tests.browser.visits import Shop, Visits, log_in
 
 
+@pytest.mark.standard
 def test_shopping_goes_on_through_a_failover(visits: Visits, shop: Shop) -> None:
     """The leader of the shopper's shard is killed from the operator's page; carts, the
     checkout and the stock in sight go on, and the leader comes back."""

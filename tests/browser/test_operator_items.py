@@ -189,6 +189,7 @@ def test_sizes_a_photo_and_what_is_hidden(visits: Visits, shop: Shop) -> None:
     assert sizes == ["S"]
 
 
+@pytest.mark.standard
 def test_a_catalogue_comes_in_and_back(visits: Visits, shop: Shop) -> None:
     """What another shop has exported is looked at first. It comes in once nothing in it
     is wrong, in the place of what was there to try the shop, and can be had back. Two

@@ -105,6 +105,7 @@ def pages_of(page: Page) -> int:
     return len(re.findall(rb"/Type\s*/Page\b", page.pdf(format="A4")))
 
 
+@pytest.mark.standard
 def test_found_packed_shipped_and_back(visits: Visits, shop: Shop) -> None:
     """An order is found by who gets it, packed and shipped; its customer is told the
     tracking number, and what is left to pack no longer has it. What comes back broken

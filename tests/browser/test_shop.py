@@ -23,6 +23,7 @@ def quantity(place: Locator) -> Locator:
 
 
 @pytest.mark.engines("replicas", "postgresql")
+@pytest.mark.standard
 def test_the_whole_story(visits: Visits, shop: Shop) -> None:
     """Register, log in, fill the cart, check out; others see stock and cart live."""
     lamp = shop.put(shop.fresh("LAMP"), "Desk lamp", price=1250, stock=9)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import running
@@ -15,6 +16,7 @@ LATER = {"lb": 1, "s1": 1, "it": 3}
 
 
 class BackupTests(SynchronousTestCase):
+    @pytest.mark.standard
     def test_while_customers_shop(self) -> None:
         """Leaders die while the shop is copied; it goes on with other replicas, and
         each order that was answered before the backup is there. One more backup was

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import Cluster, running
@@ -14,6 +15,7 @@ from tests.system.waiting import eventually
 class CrashTests(SynchronousTestCase):
     """SIGKILL to everything at once, and a start (S1, S2, S6 to S8)."""
 
+    @pytest.mark.standard
     def test_one_process(self) -> None:
         """The one process killed in mid-write, twice, loses nothing acknowledged and
         does nothing twice."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.system.clusters import Cluster, running
@@ -16,6 +17,7 @@ ONE_SHARD = {"lb": 3, "s1": 3, "it": 3}
 class FailoverTests(SynchronousTestCase):
     """What was acknowledged stays, whoever is killed (S1, S6 to S8, L1, L2, L4)."""
 
+    @pytest.mark.standard
     def test_each_leader_is_killed(self) -> None:
         """A kill of any group's leader loses no acknowledged write and repeats none;
         shopping goes on, and the killed one catches up and leads again."""

@@ -8,6 +8,7 @@ import stat
 from pathlib import Path
 from typing import Any
 
+import pytest
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
@@ -68,6 +69,7 @@ class StoryTests(SynchronousTestCase):
             logs = {path.stem for path in (cluster.folder / "logs").iterdir()}
             self.assertEqual(logs, {"cartnet", "audit", *cluster.addresses})
 
+    @pytest.mark.quick
     def test_shop(self) -> None:
         """An account, a cart and an order made at one balancer are there at the others,
         for the same token, and after a clean stop and start."""
