@@ -10,6 +10,7 @@ import { stepsOf } from "./order_steps.js";
 import { CHANGES, badges, isGuest, orderName, stateOf, userName } from "./order_words.js";
 import { customerAddress } from "./people.js";
 import { picture } from "./pictures.js";
+import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 5_000;
 
@@ -32,7 +33,8 @@ export class OrderDetail {
     this.side = h("div", { class: "order-side" });
     this.body = h("div", { class: "two-columns", hidden: true }, this.lines, this.side);
     this.wait = h("p", { class: "muted", role: "status" }, "Looking for the order …");
-    this.element = h("div", { class: "stack" }, this.problem, this.wait, this.body);
+    this.mail = new UndeliveredMail(shop, id);
+    this.element = h("div", { class: "stack" }, this.problem, this.wait, this.mail.element, this.body);
   }
 
   draw() {}
@@ -55,6 +57,7 @@ export class OrderDetail {
       const order = await getOrder(this.id);
       // The answer to a step may have overtaken this one.
       if (!this.#busy && this.order === before) this.#show(order);
+      await this.mail.load();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (!this.order) fill(this.wait, errorNotice(error));

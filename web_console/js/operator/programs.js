@@ -3,7 +3,7 @@
 import { ApiError, api, newKey } from "../lib/api.js";
 import { openDialog } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
-import { integer } from "../lib/format.js";
+import { integer, plural } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { wholeOf } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
@@ -11,6 +11,7 @@ import { copyButton } from "../lib/copying.js";
 import { errorNotice } from "./error_notice.js";
 import { rightFields, rightWords, tickedRights } from "./rights.js";
 import { section, table } from "./sections.js";
+import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 10_000;
 const DAYS_MAX = 3650;
@@ -29,6 +30,7 @@ export class Programs {
     this.problem = h("div", { role: "alert" });
     this.tokens = h("div", {});
     this.receivers = h("div", {});
+    this.mail = new UndeliveredMail(shop);
     this.create = h("button", {
       type: "button", class: "button primary", onclick: () => this.#create(),
     }, "New token …");
@@ -37,7 +39,8 @@ export class Programs {
         this.tokens, this.create),
       section("receivers", "Who is told of orders",
         "Webhooks and mail get each order, and each change of one, in their order. Nothing is"
-        + " lost while one of them is away.", this.receivers));
+        + " lost while one of them is away.", this.receivers),
+      this.mail.element);
   }
 
   draw() {}
@@ -60,6 +63,7 @@ export class Programs {
       this.problem.replaceChildren();
       this.#show("tokens", tokens);
       this.#show("receivers", receivers);
+      await this.mail.load();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       fill(this.problem, errorNotice(error));
@@ -173,11 +177,16 @@ export class Programs {
       }, "Try again") : ""]));
   }
 
-  #receiverState({ stopped, failing_since: since, why }) {
-    if (since === null) return h("span", { class: "badge ok" }, "Works");
+  #receiverState({ stopped, waiting, failing_since: since, why, deferred = 0, failed = 0 }) {
+    const badge = (tone, text) => h("span", { class: `badge ${tone}` }, text);
+    if (since === null && !failed) return badge("ok", "Works");
+    const held = since !== null && (waiting > 0 || !deferred);
     return h("div", { class: "stack-s wrap-anywhere" },
-      h("span", { class: `badge ${stopped ? "bad" : "warn"}` }, stopped ? "Stopped" : "Tried again and again"),
-      h("span", {}, `Since ${this.shop.when(since)}: `, h("bdi", {}, why ?? "no answer")));
+      h("div", { class: "row-s" },
+        held && (stopped ? badge("bad", "Stopped") : badge("warn", "Tried again and again")),
+        deferred > 0 && badge("warn", `${plural(deferred, "mail")} delayed`),
+        failed > 0 && badge("bad", `${plural(failed, "mail")} failed`)),
+      since !== null && h("span", {}, `Since ${this.shop.when(since)}: `, h("bdi", {}, why ?? "no answer")));
   }
 
   async #resume(name, button) {
