@@ -370,8 +370,9 @@ def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
         since,
         why,
         bool(receiver.stopped),
-        len(deferred),
-        len(mails) - len(deferred),
+        blocked=receiver.failing_since is not None,
+        deferred=len(deferred),
+        failed=len(mails) - len(deferred),
     )
 
 

@@ -93,6 +93,7 @@ class ReceiverState(msgspec.Struct):
         first tried; null if there is neither.
     :ivar why: what came of the last try.
     :ivar stopped: whether it has to be resumed.
+    :ivar blocked: whether it accepts nothing at the moment, so that all events wait.
     :ivar deferred: the number of its mails that will be tried again.
     :ivar failed: the number of its mails that have failed in the last 30 days.
     """
@@ -102,6 +103,7 @@ class ReceiverState(msgspec.Struct):
     failing_since: int | None
     why: str | None
     stopped: bool
+    blocked: bool = False
     deferred: int = 0
     failed: int = 0
 

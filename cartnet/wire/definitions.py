@@ -250,7 +250,7 @@ ACCOUNTS: Final = by_name(
         "change_account",
         arguments.ChangeAccount,
         "user",
-        "Set where an account gets its mail. Null takes the address away",
+        "Set where an account gets its mail. An empty text takes the address away",
         answers.OwnAccount,
         http="PATCH /account",
         refusals=("not_found", "rate_limited", "unauthenticated"),

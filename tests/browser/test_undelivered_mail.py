@@ -8,7 +8,14 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from tests.browser.operating import open_page
-from tests.browser.visits import UNREPLICATED, Shop, Visits, log_in, violations, visiting
+from tests.browser.visits import (
+    UNREPLICATED,
+    Shop,
+    Visits,
+    log_in,
+    violations,
+    visiting,
+)
 from tests.deliveries.smtp_server import SmtpServer
 from tests.system.clusters import running
 from tests.system.waiting import eventually
@@ -100,18 +107,14 @@ def test_operator(visits: Visits, shop: Shop, smtp: SmtpServer) -> None:
     card = page.get_by_role("region", name="Undelivered mail")
     expect(card).to_contain_text("550 5.1.1: the address is unknown")
     assert violations(page) == []
-    page.screenshot(path="/tmp/mailwork/programs.png")  # SHOT
 
     smtp.replies["MAIL", SENDER] = "451 4.3.0 Try again later"
     order(shop, "ann@example.org")
     card.locator(f"a[href$='{delayed}']").click()
-    expect(page.get_by_text("No mail is going out")).to_be_visible(timeout=30_000)
+    expect(page.get_by_text("answers MAIL with 451")).to_be_visible(timeout=30_000)
     expect(card).to_contain_text("Delayed")
     expect(card).not_to_contain_text("Failed")
     assert violations(page) == []
-    page.screenshot(path="/tmp/mailwork/order.png")  # SHOT
-    page.set_viewport_size({"width": 380, "height": 800})  # SHOT
-    page.screenshot(path="/tmp/mailwork/phone.png")  # SHOT
 
     smtp.replies.clear()
     card.get_by_role("button", name="Retry now").click()

@@ -145,6 +145,7 @@ class DeliveryTests(SynchronousTestCase):
                 "failing_since": None,
                 "why": None,
                 "stopped": False,
+                "blocked": False,
                 "deferred": 0,
                 "failed": 0,
             },

@@ -126,7 +126,9 @@ class MailQueueTests(SynchronousTestCase):
         [mail] = self.undelivered(order=deferred)
         self.assertEqual((mail["event"], mail["why"]), ("placed", "greylisted"))
         self.assertEqual(mail["retry_at"] - mail["first_tried_at"], RETRY_SECONDS_MIN)
-        self.assertEqual(self.state("waiting", "deferred", "why"), (0, 1, "greylisted"))
+        self.assertEqual(
+            self.state("blocked", "deferred", "why"), (False, 1, "greylisted")
+        )
         self.assertNotIn(b"example", b"".join(self.market.groups["it"].entries))
 
         self.mailer.outcomes.clear()
@@ -259,7 +261,7 @@ class MailQueueTests(SynchronousTestCase):
         self.mailer.outcomes = dict.fromkeys((ANN, BOB), Undelivered("refused"))
         self.order(ANN)
         self.order(BOB)
-        self.assertEqual(self.state("waiting", "deferred", "why"), (2, 0, "refused"))
+        self.assertEqual(self.state("waiting", "blocked", "why"), (2, True, "refused"))
 
         self.mailer.outcomes.clear()
         self.market.run(10)

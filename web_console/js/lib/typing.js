@@ -16,6 +16,9 @@ export function tidied(text) {
   return narrow.replace(UNSEEN, "").replace(/\s+/g, " ").trim();
 }
 
+/** The attributes of an input for an e-mail address. With `type="email"`, Chromium would turn straße.de into strasse.de. */
+export const EMAIL_INPUT = { type: "text", inputmode: "email", autocapitalize: "none", autocorrect: "off", spellcheck: "false" };
+
 /** An e-mail address, also from a keyboard that is set to Chinese or Japanese. */
 export function emailOf(text) {
   return tidied(text).replaceAll("。", ".");

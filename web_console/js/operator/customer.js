@@ -5,7 +5,7 @@ import { fill, h } from "../lib/dom.js";
 import { money, plural } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { openDialog } from "../lib/dialog.js";
-import { emailOf } from "../lib/typing.js";
+import { EMAIL_INPUT, emailOf } from "../lib/typing.js";
 import { TextField, ask } from "./ask.js";
 import { copyButton } from "../lib/copying.js";
 import { errorNotice } from "./error_notice.js";
@@ -83,7 +83,7 @@ export class Customer {
       title: `E-mail of ${this.user}`,
       says: "A link for a lost password is sent there. Be sure that it is theirs.",
       fields: [new TextField("email", "E-mail", {
-        value: email ?? "", type: "email", inputmode: "email", spellcheck: "false",
+        value: email ?? "", ...EMAIL_INPUT,
         hint: "Leave it empty where there is none.",
       })],
       confirm: "Save",

@@ -177,13 +177,12 @@ export class Programs {
       }, "Try again") : ""]));
   }
 
-  #receiverState({ stopped, waiting, failing_since: since, why, deferred = 0, failed = 0 }) {
+  #receiverState({ stopped, failing_since: since, why, blocked = since !== null, deferred = 0, failed = 0 }) {
     const badge = (tone, text) => h("span", { class: `badge ${tone}` }, text);
     if (since === null && !failed) return badge("ok", "Works");
-    const held = since !== null && (waiting > 0 || !deferred);
     return h("div", { class: "stack-s wrap-anywhere" },
       h("div", { class: "row-s" },
-        held && (stopped ? badge("bad", "Stopped") : badge("warn", "Tried again and again")),
+        blocked && (stopped ? badge("bad", "Stopped") : badge("warn", "Tried again and again")),
         deferred > 0 && badge("warn", `${plural(deferred, "mail")} delayed`),
         failed > 0 && badge("bad", `${plural(failed, "mail")} failed`)),
       since !== null && h("span", {}, `Since ${this.shop.when(since)}: `, h("bdi", {}, why ?? "no answer")));

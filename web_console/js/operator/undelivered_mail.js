@@ -35,7 +35,7 @@ export class UndeliveredMail {
       const [{ mails }, { receivers }] = await Promise.all([
         api("GET", `/mail/undelivered?${new URLSearchParams(this.only)}`),
         this.order ? api("GET", "/receivers") : { receivers: [] }]);
-      const held = receivers.find(({ name, waiting, why }) => name in RECIPIENTS && waiting > 0 && why !== null);
+      const held = receivers.find(({ name, blocked }) => name in RECIPIENTS && blocked);
       this.#show(mails, held?.why ?? null);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -3,7 +3,7 @@
 import { api } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { recall, remember } from "../lib/storage.js";
-import { emailOf } from "../lib/typing.js";
+import { EMAIL_INPUT, emailOf } from "../lib/typing.js";
 import { emailProblem } from "./credentials.js";
 import { field } from "./field.js";
 
@@ -13,7 +13,7 @@ const LINES_MAX = 500;
 /** By the names that they have in a checkout's `contact`, in the order in which they are asked. */
 const FIELDS = {
   name: { label: "Name", missing: "Enter a name.", type: "text", autocomplete: "name" },
-  email: { label: "E-mail address", missing: "Enter an e-mail address.", type: "email", autocomplete: "email", autocapitalize: "none", spellcheck: "false" },
+  email: { label: "E-mail address", missing: "Enter an e-mail address.", ...EMAIL_INPUT, autocomplete: "email" },
   address: { label: "Address", missing: "Enter an address.", hint: "Street, postcode, town and country, as on a parcel", rows: 4, autocomplete: "street-address" },
   phone: { label: "Phone number", missing: "Enter a phone number.", type: "tel", autocomplete: "tel" },
   note: { label: "Note to the shop (optional)", rows: 2, autocomplete: "off" },

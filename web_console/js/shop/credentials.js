@@ -1,7 +1,7 @@
 // Who somebody is, and the secret that proves it: the fields of all forms about accounts.
 
 import { h, icon } from "../lib/dom.js";
-import { emailOf, tidied } from "../lib/typing.js";
+import { EMAIL_INPUT, emailOf, tidied } from "../lib/typing.js";
 import { field } from "./field.js";
 
 const USERNAME_MAX = 64;
@@ -73,7 +73,7 @@ export function passwordField(id, label = "Password", fresh = false) {
 
 /** Where an account gets its mail; it may have none. */
 export function emailField(id, hint) {
-  const made = field(id, "E-mail address (optional)", { type: "email", name: "email", autocomplete: "email", autocapitalize: "none", spellcheck: "false", maxlength: 200 }, hint);
+  const made = field(id, "E-mail address (optional)", { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: 200 }, hint);
   return {
     ...made,
     get value() {
