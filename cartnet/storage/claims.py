@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import importlib
 import os
 import sqlite3
@@ -43,6 +44,11 @@ def claim(path: Path, claimant: Owner) -> FileLock:
             " configuration"
         ) from None
     except OSError as error:
+        if error.errno in (errno.ENOSPC, errno.EDQUOT):
+            raise StartError(
+                f"{path} cannot be made or written ({error.strerror}): free some space,"
+                " or change `data` in the configuration"
+            ) from None
         raise StartError(
             f"{path} cannot be made or written ({error.strerror}: {error.filename}):"
             " give this user the right to write there, or change `data` in the"

@@ -39,8 +39,8 @@ if TYPE_CHECKING:
     from cartnet.topology.groups import Group
 
 NO_SESSIONS: Final = """
-Everybody is logged out. Guests cannot log in, so they no longer see their orders; the
-staff does."""
+Everybody is logged out. Guests cannot log in, so they see their orders only through the
+orders' private links."""
 
 CREDENTIALS: Final = """
 The operator's password is as it was, but its file is in no backup: put that back into
@@ -49,6 +49,10 @@ the data folder, or run cartnet ctl reset-operator-password."""
 NO_CREDENTIALS: Final = """
 Passwords are not in this backup: every customer has to ask for a new one, programs need
 new tokens, and the operator's password is made anew at the first start."""
+
+ACCESS: Final = """
+API tokens, passwords and staff rights are as in the backup: remove again those that
+were removed since."""
 
 CLOCK_BEHIND: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set
@@ -79,8 +83,10 @@ def restore(
         said = "\n".join(lines) + NO_SESSIONS
         if not backup.contents.credentials:
             said += NO_CREDENTIALS
-        elif configuration.operator_password is None:
-            said += CREDENTIALS
+        else:
+            said += ACCESS
+            if configuration.operator_password is None:
+                said += CREDENTIALS
         if now < backup.contents.made_at - CLOCK_TOLERANCE_SECONDS:
             said += CLOCK_BEHIND
         return said

@@ -84,14 +84,18 @@ class Hosts:
                 *([] if host == "b" else ["--admin=none"]),
             )
 
+    def add(self, host: str) -> None:
+        """Add a host to all groups, at the admin line of host b."""
+        for group in GROUPS:
+            self._insist(f"add-replica {group} {self.address(host, group)}", "added")
+        self.configure(self.line + host)
+        self.start(host)
+        for name in self.replicas(host):
+            self.cluster.wait_until_listed(name, r"alive +(follower|leader)")
+
     def replace_a_by_d(self) -> None:
         """Follow the recipe of docs/members.md, at the admin line of host b."""
-        for group in GROUPS:
-            self._insist(f"add-replica {group} {self.address('d', group)}", "added")
-        self.configure("abcd")
-        self.start("d")
-        for name in self.replicas("d"):
-            self.cluster.wait_until_listed(name, r"alive +(follower|leader)")
+        self.add("d")
         for name in self.replicas("a"):
             self._insist(f"remove-replica {name}", "removed")
         self.cluster.kill("a")
@@ -264,6 +268,21 @@ def test_old_majority_at_the_addresses_of_members(hosts: Hosts) -> None:
     hosts.cluster.kill(*"bc")
     hosts.hand_out("bc")
     orders |= sell(hosts, "bob")
+    check_orders(hosts, orders)
+
+
+def test_growing_again(hosts: Hosts) -> None:
+    """The restored shop takes a new host while the old ones are back."""
+    orders = sell(hosts, "ada")
+    hosts.tool("backup", "--with-credentials", BACKUP)
+    hosts.cluster.kill(*"abc")
+    hosts.restore("-b-")
+    orders |= sell(hosts, "bob")
+    hosts.start_again("ac")
+    wait_until_fenced(hosts, "ac")
+
+    hosts.add("d")
+
     check_orders(hosts, orders)
 
 

@@ -22,23 +22,34 @@ from tests.tools.test_restoring import NOW, elsewhere
 
 pytestmark = pytest.mark.full
 
+PICTURE = b"\x89PNG\r\n\x1a\n" + bytes(100_000)
 NO_SPACE = re.compile("No space left on device|disk is full|disk I/O error")
 
 
-def test_restore(tmp_path: Path) -> None:
+def back_up(tmp_path: Path, *pictures: bytes) -> Path:
     here = Configuration(topology(), data=tmp_path / "here")
     here.picture_folder.mkdir(parents=True)
-    picture = b"\x89PNG\r\n\x1a\n" + bytes(100_000)
-    (here.picture_folder / f"{stem_of(picture)}.png").write_bytes(picture)
+    for picture in pictures:
+        (here.picture_folder / f"{stem_of(picture)}.png").write_bytes(picture)
     ClusterFiles(here.data).close()
     backup = tmp_path / "shop.backup"
     backing_up.run(here, backup, quiet, quiet, credentials=True, files=True)
+    return backup
+
+
+@pytest.mark.parametrize(
+    ("pictures", "message"),
+    [((), "free some space"), ((PICTURE,), "pictures: No space left")],
+    ids=["without pictures", "with a picture"],
+)
+def test_restore(tmp_path: Path, pictures: tuple[bytes, ...], message: str) -> None:
+    backup = back_up(tmp_path, *pictures)
     there = Configuration(elsewhere(), data=tmp_path / "there")
     there.data.mkdir()
 
     said = refusals(there.data, partial(restore, there, backup, quiet, os.urandom, NOW))
 
-    assert any("cannot write to" in line and "pictures" in line for line in said)
+    assert any(message in line for line in said)
     assert any("disk is full; nothing was changed" in line for line in said)
     for line in said:
         assert NO_SPACE.search(line)
