@@ -88,7 +88,7 @@ def run(
         if files:
             made_at = _copy_files(configuration, writer, progress)
         elif configuration.engine is not None:
-            made_at = _copy_database(configuration.engine, topology, writer)
+            made_at = _copy_database(configuration.engine, configuration, writer)
         else:
             made_at = reacting.run(
                 lambda reactor: _copy_cluster(
@@ -229,12 +229,14 @@ async def _take(seams: Seams, client: GroupClient, copy: str) -> Taken:
 # --- A database, or files ------------------------------------------------------------
 
 
-def _copy_database(target: str, topology: Topology, writer: Writer) -> int:
+def _copy_database(target: str, configuration: Configuration, writer: Writer) -> int:
     """Read all groups in one transaction, which sees one moment."""
     # What it needs is there where a database is.
     from cartnet.tools.copying import shop_in
 
+    topology = configuration.topology
     with shop_in(target, topology) as database:
+        _require_configured(database.shards(), configuration)
         for group in in_order(topology):
             _write(database.group(group.name), group, writer)
         return database.now()
