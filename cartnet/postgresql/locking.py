@@ -48,8 +48,10 @@ from cartnet.shop.inventory_commands import (
     ChangeItem,
     ChangeStock,
     CreateToken,
+    ForgetMail,
     ImportItems,
     KeepReceivers,
+    NoteMail,
     NoteReceiver,
     PlaceEvents,
     PutItem,
@@ -57,6 +59,7 @@ from cartnet.shop.inventory_commands import (
     RemoveItem,
     RemoveToken,
     ResetInventory,
+    RetryMail,
     SetOperatorPassword,
     SetStock,
     StageItems,
@@ -161,11 +164,11 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             lock_items(tables, [command.item])
         case SetOperatorPassword() | CreateToken() | RemoveToken() | PutStaff():
             _lock_account(cursor, "username = ?", OPERATOR)
-        case NoteReceiver():
+        case NoteReceiver() | NoteMail() | ForgetMail():
             cursor.execute(
                 "SELECT name FROM receivers WHERE name = ? FOR UPDATE", (command.name,)
             )
-        case KeepReceivers():
+        case KeepReceivers() | RetryMail():
             cursor.execute("SELECT name FROM receivers ORDER BY name FOR UPDATE")
         case RecordCurrency():
             cursor.execute("SELECT id FROM recorded_currency FOR UPDATE")
