@@ -100,7 +100,7 @@ class Shopper:
         """Buy an item."""
         await self.add(item, quantity)
         answer = await self.store.propose(
-            commands.BeginCheckout(self.session, None, None)
+            commands.BeginCheckout(self.session, None, None, decimals=2)
         )
         assert isinstance(answer, Order), answer
         return answer

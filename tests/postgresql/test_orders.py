@@ -61,6 +61,7 @@ class OrderTests(TestCase):
                 self.assertEqual(await inventory.read(feed.last_place), len(found))
                 return found
 
+    @pytest.mark.standard
     async def test_each_order_has_one_place_in_the_feed(self) -> None:
         """And one number, however many are placed at once by several processes."""
         processes = [await self.shop(), await self.shop()]
@@ -76,6 +77,7 @@ class OrderTests(TestCase):
         self.assertEqual(events, Counter(order.id for order in placed))
         self.assertEqual(await processes[1].stock("A"), 800)
 
+    @pytest.mark.standard
     async def test_what_a_checkout_costs(self) -> None:
         """Three ways to the database and back, whatever the shop's terms are."""
         for terms in (SOLD_ON, TO_BE_PAID):
@@ -83,9 +85,10 @@ class OrderTests(TestCase):
             shopper = await shop.shopper()
             await shopper.order()
             await shopper.add()
-            begin = commands.BeginCheckout(shopper.session, "key", None)
+            begin = commands.BeginCheckout(shopper.session, "key", None, decimals=2)
             self.assertEqual(await self.trips(shopper.store.propose, begin), 3)
 
+    @pytest.mark.standard
     async def test_what_payments_and_marks_cost(self) -> None:
         """Two ways there and back, and none while others wait for the counters."""
         shop = await self.shop(TO_BE_PAID)

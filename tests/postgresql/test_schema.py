@@ -45,6 +45,7 @@ def connection(engine: str) -> Any:
         yield connection
 
 
+@pytest.mark.standard
 def test_a_later_release_adds_what_it_has_besides(
     connection: Any, server: Server, engine: str
 ) -> None:

@@ -100,6 +100,7 @@ class TransactionTests(TestCase):
             await self.run_in(connections, act)
         self.assertEqual(await self.rows(connections), [])
 
+    @pytest.mark.standard
     async def test_an_error_undoes_all(self) -> None:
         """Whoever raises it: the connection serves the next one."""
         connections = await self.connections()
@@ -123,6 +124,7 @@ class TransactionTests(TestCase):
             self.assertEqual(await self.rows(connections), [])
         self.assertEqual(self.count_connections(), 1)
 
+    @pytest.mark.standard
     async def test_whoever_is_cut_off_hears_of_it(self) -> None:
         """Also whoever waits for a lock; whether it was done is known where it is."""
         connections = await self.connections()
@@ -176,6 +178,7 @@ class TransactionTests(TestCase):
             )
         )
 
+    @pytest.mark.standard
     async def test_news(self) -> None:
         """One process hears what another tells, and not what it tells itself."""
         heard: list[str] = []
