@@ -126,9 +126,8 @@ class MailQueue:
             due_at=now,
             failed=0,
         )
-        if order.changes and await self._read(
-            partial(undelivered.is_behind, mail=mail)
-        ):
+        is_behind = partial(undelivered.is_behind, mail=mail)
+        if bool(order.changes) and await self._read(is_behind):
             why = "it waits for an earlier mail about this order"
             await self._record(replace(mail, why=why))
             return

@@ -87,6 +87,7 @@ class _Connection(Protocol):
 
     @override
     def connectionLost(self, reason: Failure = connectionDone) -> None:
+        assert reason.value is not None
         self._lost = self._lost or described(reason.value)
         self._wake()
 

@@ -10,7 +10,7 @@ import threading
 from email.message import EmailMessage
 from typing import Any, NamedTuple
 
-from aiosmtpd.smtp import SMTP
+from aiosmtpd.smtp import SMTP, AuthResult
 
 
 class Received(NamedTuple):
@@ -83,6 +83,15 @@ class SmtpServer:
         if reply == "hang up":
             server.transport.abort()
         return reply
+
+    async def auth_CRAM__MD5(  # noqa: N802 (aiosmtpd's name)
+        self, server: Any, _: Any
+    ) -> AuthResult:
+        """Accept the example of RFC 2195: ``tim`` with ``tanstaaftanstaaf``."""
+        challenge = "<1896.697170952@postoffice.reston.mci.net>"
+        response = await server.challenge_auth(challenge)
+        right = response == b"tim b913a602c7eda7a495b4e6e7334d3890"
+        return AuthResult(success=right, handled=False)
 
     async def handle_MAIL(  # noqa: N802 (aiosmtpd's name)
         self, server: Any, _: Any, envelope: Any, address: str, options: list[str]

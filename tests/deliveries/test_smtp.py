@@ -17,11 +17,13 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from twisted.internet import reactor as global_reactor
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.ssl import Certificate, optionsForClientTLS
 from twisted.internet.task import Clock, deferLater
-from twisted.internet.tcp import Client
+from twisted.internet.tcp import Connection
 from twisted.logger import Logger, formatEvent
 from twisted.trial.unittest import TestCase
+from typing_extensions import override
 
 from cartnet.deliveries import smtp
 from cartnet.deliveries.errors import MailRejected, Undelivered
@@ -64,10 +66,10 @@ TEMPORARY = (
 )
 
 
-def connections() -> list[Client]:
-    """Return the reactor's open outgoing connections."""
+def connections() -> list[Connection]:
+    """Return the reactor's open connections."""
     selected = (*reactor.getReaders(), *reactor.getWriters())
-    return [each for each in selected if isinstance(each, Client)]
+    return [each for each in selected if isinstance(each, Connection)]
 
 
 class SmtpTestCase(TestCase):
@@ -315,7 +317,7 @@ class SecurityTests(SmtpTestCase):
                 tls_context=self.certificate(trusted=True),
                 authenticator=check,
                 auth_required=True,
-                auth_exclude_mechanism=[excluded],
+                auth_exclude_mechanism=[excluded, "CRAM-MD5"],
             )
             self.settings = replace(self.settings, tls="starttls")
             await self.send(user="shop", password="sécret")
@@ -324,6 +326,55 @@ class SecurityTests(SmtpTestCase):
             self.assertIn("530 5.7.0 Authentication required", await self.outage())
             why = await self.outage(tls="none", user="shop", password="sécret")
             self.assertIn("offers no AUTH", why)
+
+    async def test_cram_md5(self) -> None:
+        """CRAM-MD5 is preferred, because it does not reveal the password."""
+        self.serve(auth_require_tls=False)
+        await self.send(user="tim", password="tanstaaftanstaaf")
+        self.assertEqual(self.server.recipients(), [ANN])
+        self.assertIn("535", await self.outage(user="tim", password="wrong"))
+
+
+class Playback(Protocol):
+    """A server that sends all its replies at once, whatever the client says."""
+
+    transport: Any
+
+    def __init__(self, replies: bytes) -> None:
+        self.replies = replies
+
+    @override
+    def connectionMade(self) -> None:
+        self.transport.write(self.replies)
+
+
+class OddServerTests(SmtpTestCase):
+    """Servers that aiosmtpd cannot imitate."""
+
+    def play(self, replies: bytes) -> int:
+        factory = Factory.forProtocol(lambda: Playback(replies))
+        port = reactor.listenTCP(0, factory, interface="127.0.0.1")
+        self.addCleanup(port.stopListening)
+        return int(port.getHost().port)
+
+    async def test_bad_greetings(self) -> None:
+        """A server that does not greet properly holds all mail, with the reason."""
+        for greeting, why in {
+            b"421 Too busy\r\n": "answers the connection with 421 Too busy",
+            b"554 No service \xff\r\n": "answers the connection with 554 No service",
+            b"* OK IMAP4rev1\r\n": "is not SMTP",
+            b"220-hello\r\n" * 10_000: "too long",
+        }.items():
+            self.assertIn(why, await self.outage(port=self.play(greeting)))
+
+    async def test_helo(self) -> None:
+        """A server without EHLO gets HELO, and a reply may be a bare code."""
+        replies = b"220\r\n502\r\n250\r\n250\r\n251\r\n354\r\n451\r\n"
+        with self.assertRaises(MailRejected) as caught:
+            await self.send(port=self.play(replies))
+        self.assertEqual(
+            str(caught.exception), "the server answers the message with 451"
+        )
 
 
 class ResetLinkTests(SmtpTestCase):
@@ -334,7 +385,8 @@ class ResetLinkTests(SmtpTestCase):
         up another link."""
         events: list[Any] = []
         seams = memory_seams(self.clock, counting_bytes())
-        logger = Logger(observer=events.append)
+        observer: Any = events.append
+        logger = Logger(observer=observer)
         mail_link = LinkMail(Shop(), self.settings, reactor, seams, logger)
         self.server.replies["RCPT", ANN] = "554 5.7.1 Relay access denied"
         self.server.replies["RCPT", "bob@example.org"] = "550 5.1.1 bob@example.org?"
