@@ -1,0 +1,133 @@
+"""Servers with a file system, users and processes of their own."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import shlex
+import shutil
+import site
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from tests.system.machines import Machine
+from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+
+HERE = Path(__file__).resolve().parent
+TOP = HERE.parents[2]
+CHECKOUT = "/root/cartnet"
+RELEASED = (
+    *("cartnet", "deploy", "twisted", "web_console"),
+    *("cartnet.ini", "LICENSE", "pyproject.toml", "README.md", "setup.py"),
+)
+
+
+def blocks(heading: str, language: str = "") -> list[str]:
+    """Return the fenced blocks directly under a heading of docs/deployment.md."""
+    page = (TOP / "docs" / "deployment.md").read_text("utf-8")
+    section = re.search(rf"(?ms)^#+ {heading}\n(.*?)(?=^#+ |\Z)", page)
+    assert section is not None, heading
+    fenced = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", section[1])
+    return [text for kind, text in fenced if kind == language]
+
+
+def can_make_servers() -> bool:
+    """Whether this process may make namespaces, which takes root on Linux."""
+    if shutil.which("unshare") is None:
+        return False
+    probe = ["unshare", "--mount", "--pid", "--net", "--fork", "true"]
+    return subprocess.run(probe, capture_output=True, check=False).returncode == 0
+
+
+class Server:
+    """A root shell on a machine, with a checkout of the release."""
+
+    def __init__(
+        self, machine: Machine, shell: subprocess.Popen[str], root: Path
+    ) -> None:
+        self.machine = machine
+        self._shell = shell
+        self._root = root
+
+    def path(self, absolute: str) -> Path:
+        """Return the path by which the test reaches one of the server's files."""
+        return Path(f"/proc/{self._shell.pid}/root{self._root}{absolute}")
+
+    def attempt(self, commands: str) -> tuple[bool, str]:
+        """Run commands in the checkout until one fails; return success and output."""
+        assert self._shell.stdin is not None
+        assert self._shell.stdout is not None
+        self._shell.stdin.write(
+            f"cd {CHECKOUT}; timeout {2 * CONDITION_SECONDS_MAX}"
+            f" bash -ec {shlex.quote(commands)} </dev/null >/run/output 2>&1; echo $?\n"
+        )
+        self._shell.stdin.flush()
+        status = int(self._shell.stdout.readline())
+        return status == 0, self.path("/run/output").read_text()
+
+    def run(self, commands: str) -> str:
+        """Run commands that have to succeed; return their output."""
+        succeeded, output = self.attempt(commands)
+        assert succeeded, f"{commands}\n{output}"
+        return output
+
+    def wait_until_serving(self) -> None:
+        """Wait until the service's journal says that the shop is open."""
+
+        def serves() -> bool:
+            active, _ = self.attempt("systemctl is-active cartnet")
+            journal = self.path("/run/journal").read_text()
+            assert active, journal
+            return "serving" in journal
+
+        eventually(serves, "the service is serving", pause=0.2)
+
+
+@contextlib.contextmanager
+def booted(machine: Machine, root: Path) -> Iterator[Server]:
+    """Start a server in the machine's network. Its files and processes end with it."""
+    root.mkdir()
+    python = Path(sys.executable).resolve()
+    shared = [str(HERE / "commands"), "/commands", sys.base_prefix, sys.base_prefix]
+    for number, folder in enumerate(site.getsitepackages()):
+        if Path(folder).is_dir():
+            shared += [folder, f"/packages/{number}"]
+    namespaces = ["unshare", "--mount", "--pid", "--fork", "--kill-child"]
+    shell: subprocess.Popen[str] = machine.do(
+        subprocess.Popen,
+        [*namespaces, "bash", HERE / "boot.sh", root, *shared],
+        env={
+            "PATH": "/commands:/usr/sbin:/usr/bin:/sbin:/bin",
+            "HOME": "/root",
+            "REAL_PYTHON": str(python),
+            "PIP_NO_INDEX": "1",
+            # pip reads this as the value of --build-isolation.
+            "PIP_NO_BUILD_ISOLATION": "0",
+        },
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+        umask=0o022,
+    )
+    with shell:
+        try:
+            assert shell.stdin is not None
+            assert shell.stdout is not None
+            print(f"mkdir -m 700 {CHECKOUT}; echo up", file=shell.stdin, flush=True)
+            assert shell.stdout.readline() == "up\n", "the server did not boot"
+            server = Server(machine, shell, root)
+            _check_out(server.path(CHECKOUT))
+            yield server
+        finally:
+            shell.kill()
+
+
+def _check_out(target: Path) -> None:
+    caches = shutil.ignore_patterns("__pycache__", "dropin.cache")
+    for name in RELEASED:
+        if (TOP / name).is_dir():
+            shutil.copytree(TOP / name, target / name, ignore=caches)
+        else:
+            shutil.copy(TOP / name, target)
