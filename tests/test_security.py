@@ -22,12 +22,15 @@ SHOWN = {
     1: "transport/test_tls.py test_old_versions",
     2: "topology/test_configuration.py test_off_loopback_needs_a_secret"
     " topology/test_placement.py test_exposed_console test_exposed_admin_port",
-    3: "transport/test_tls.py test_another_name test_another_authority test_expired",
-    4: "transport/test_tls.py test_another_name test_calls_in_another_name",
+    3: "transport/test_tls.py test_another_name test_another_authority test_expired"
+    " transport/test_chains.py test_intermediate_as_authority",
+    4: "transport/test_tls.py test_another_name test_calls_in_another_name"
+    " transport/test_chains.py test_no_alternative_name",
     5: "wire/test_hello.py test_each_difference_is_told"
     " simulator/test_members.py test_the_configuration_changes_no_majority"
     " supervisor/test_seating.py test_other_members",
-    6: "transport/test_tls.py test_renewed system/test_tls.py test_renewed_at_an_edge",
+    6: "transport/test_tls.py test_renewed system/test_tls.py test_renewed_at_an_edge"
+    " test_authority_replaced",
     7: "topology/test_configuration.py test_packaged_demo"
     " calls/test_inventory.py test_made_once system/test_story.py test_terminal",
     8: "replica/test_listener.py test_trusted_connection_remembers_no_session"
@@ -124,7 +127,8 @@ SHOWN = {
     " browser/test_shop_orders.py test_what_was_typed_is_text",
     60: "console/test_site.py test_every_answer console/test_pages.py test_assets",
     61: "console/test_api.py test_our_own_fault console/test_site.py test_methods",
-    62: "console/test_metrics.py test_who_may_see test_loopback_for_others test_token",
+    62: "console/test_metrics.py test_who_may_see test_loopback_for_others test_token"
+    " system/test_nginx.py test_bare_proxy_pass test_metrics",
     63: "console/test_pages.py test_own_pages",
     64: "console/test_api.py test_forwarded console/test_proxies.py test_several",
     65: "console/test_sheet.py test_text_stays_text",

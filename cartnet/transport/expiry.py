@@ -3,27 +3,24 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Literal
 
 from twisted.application.internet import TimerService
 
 from cartnet.limits import CERTIFICATE_DAYS_MIN
-from cartnet.resources import resource
-from cartnet.topology.configuration import FILE_NAME, load
 from cartnet.topology.listening import listening, tls_files
-from cartnet.topology.placement import Plan
 from cartnet.transport.pem import for_replica, read_certificates
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Iterator
     from datetime import datetime
     from pathlib import Path
 
     from twisted.logger import Logger
 
     from cartnet.seams import Seams
-    from cartnet.topology.configuration import Tls
+    from cartnet.topology.placement import Plan
 
 DAY_SECONDS: Final = 86_400
 
@@ -111,14 +108,6 @@ def expiry_warnings(plan: Plan, seams: Seams, logger: Logger) -> TimerService:
     service = TimerService(DAY_SECONDS, check)
     service.clock = seams.clock
     return service
-
-
-def daily_look(
-    tls: Tls, names: Sequence[str], seams: Seams, logger: Logger
-) -> TimerService:
-    """Warn of the cluster's certificates only; see :func:`expiry_warnings`."""
-    configuration = replace(load(resource(FILE_NAME)), tls=tls)
-    return expiry_warnings(Plan(configuration, tuple(names)), seams, logger)
 
 
 def _warning(expiry: Expiry, now: float) -> str:
