@@ -87,10 +87,12 @@ class PreCandidate(_Campaign):
     """Asks every voter whether it would vote for this replica in the next term.
 
     Its term stays, so a replica that was cut off disturbs nobody when it returns.
+    If its election in this term has timed out, votes that arrive late still count.
     """
 
-    def __init__(self, raft: Raft) -> None:
+    def __init__(self, raft: Raft, undecided: Candidate | None) -> None:
         super().__init__(raft)
+        self._undecided = undecided
         self.granted.add(raft.name)
         self._ask()
 
@@ -114,6 +116,8 @@ class PreCandidate(_Campaign):
                 self.granted.add(sender)
                 if self.has_majority:
                     self.raft.become_candidate(handed_over=False)
+            case RequestVoteReply(granted=True) if self._undecided is not None:
+                self._undecided.answered(sender, reply)
             case _:
                 pass
 
@@ -136,7 +140,7 @@ class Candidate(_Campaign):
         """An election that nobody wins is tried again (3.4)."""
         self.ticks_waited += 1
         if self.ticks_waited >= self.ticks_allowed:
-            self.raft.become_pre_candidate()
+            self.raft.become_pre_candidate(undecided=self)
 
     def answered(self, sender: str, reply: PreVoteReply | RequestVoteReply) -> None:
         match reply:

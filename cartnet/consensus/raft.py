@@ -191,7 +191,7 @@ class Raft:
         self.contradicted_at: int | None = None
         self.digests = Digests(name, voters)
         self.role: Role = Follower(self, None, self.preference.start_ticks())
-        self._written_hard_state = hard_state
+        self._written_hard_state = self._synced_hard_state = hard_state
         self.written_index = log.last_index
         self.installing = False
         self._under_way: Ready | None = None
@@ -205,7 +205,8 @@ class Raft:
         """Let one tick pass."""
         self.hand_over_pause.tick()
         self._ticks_writing = self._ticks_writing + 1 if self.is_writing else 0
-        if self.admitted:
+        # Time spent waiting for the disk does not count towards an election's timeout.
+        if self.admitted and (self.leader is not None or self.vote_is_synced):
             self.role.tick()
 
     def loop_was_held(self) -> None:
@@ -405,6 +406,12 @@ class Raft:
         return self._under_way is not None
 
     @property
+    def vote_is_synced(self) -> bool:
+        """Whether the current term and vote are on disk."""
+        synced = self._synced_hard_state
+        return synced.term == self.term and synced.vote == self.vote
+
+    @property
     def may_serve(self) -> bool:
         """Whether it leads, has applied an entry of its own term (6.4), and nobody
         disputes its tables (S4)."""
@@ -505,6 +512,7 @@ class Raft:
         assert ready is not None
         self._under_way = None
         self._ticks_writing = 0
+        self._synced_hard_state = self._written_hard_state
         # What a leader has contradicted meanwhile is not among the written.
         self.synced_index = self.written_index
         self.regrouped |= self.applied_index < self.rosters.latest.index
@@ -562,9 +570,12 @@ class Raft:
         self.role = follower
         return follower
 
-    def become_pre_candidate(self) -> None:
-        """Ask whether an election could be won; alone in the group, it can."""
-        campaign = PreCandidate(self)
+    def become_pre_candidate(self, undecided: Candidate | None = None) -> None:
+        """Ask whether an election could be won; alone in the group, it can.
+
+        :param undecided: this term's election, if it has timed out.
+        """
+        campaign = PreCandidate(self, undecided)
         self.role = campaign
         if campaign.has_majority:
             self.become_candidate(handed_over=False)

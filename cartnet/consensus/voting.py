@@ -16,9 +16,14 @@ if TYPE_CHECKING:
 
 
 def consider_pre_vote(raft: Raft, sender: str, asked: PreVote) -> None:
-    """Say whether ``sender`` could have our vote; nothing changes by it (9.6)."""
+    """Say whether ``sender`` could have our vote; nothing changes by it (9.6).
+
+    A vote that is still being synced may decide the current election. Granting a
+    pre-vote now would end that election first, and on slow disks every later one too.
+    """
     grantable = (
         raft.admitted
+        and raft.vote_is_synced
         and asked.term > raft.term
         and raft.log.is_up_to_date(asked.last_index, asked.last_term)
     )
