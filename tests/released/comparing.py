@@ -18,12 +18,22 @@ VARY: Final = frozenset(
         *("digest_index", "uptime_seconds", "writes_per_second", "database_bytes"),
         *("connections", "queue_depth", "websockets", "loop_delay_ms", "digests"),
         *("requests_per_second", "errors_per_second", "X-Request-Id"),
+        *("created_at", "ends_at", "pay_by", "speaks", "waiting"),
     }
 )
 """Fields that differ from run to run: of them the type is compared."""
 
 VARY_OR_NULL: Final = frozenset(
-    {"digest", "lag", "write_p50_ms", "write_p99_ms", "p50_ms", "p99_ms"}
+    {
+        "digest",
+        "lag",
+        "write_p50_ms",
+        "write_p99_ms",
+        "p50_ms",
+        "p99_ms",
+        "failing_since",
+        "why",
+    }
 )
 """Those that are null for a while."""
 
@@ -33,6 +43,7 @@ FOR_PEOPLE: Final = frozenset({"message", "err"})
 PATTERNS: Final = {
     r"\b(s\d|it)\.[\w-]{43}(?![\w-])": r"\1.TOKEN",
     r"\b[0-9a-f]{16}-\d+\b": "ORDER",
+    r"\b\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?\b": "TIME",
     r"\bcartnet \d[\w.]*": "cartnet VERSION",
     r"\bthis release [^:]*": "this release ...",
     r"serving after .*": "serving",
@@ -41,6 +52,8 @@ PATTERNS: Final = {
     r"\b(in|up) \d+ s\b": r"\1 N s",
     r"\b(\w+)=\d+\b": r"\1=N",
     r"\b(pid|PID|format|revision) \d+": r"\1 N",
+    r"^\d{10}-": "TIME-",
+    r"\bgroups, \d+ rows\b": "groups, N rows",
     r"\b\d+ bytes\b": "N bytes",
 }
 """What differs from run to run within texts, and what stands for it."""
@@ -79,6 +92,8 @@ def plain(value: Any, names: Mapping[str, str], key: str = "") -> Any:
             # What has happened when depends on the moment; that somebody leads has.
             event = next(event for event in value if event["kind"] == "leader")
             return [{name: f"({type(part).__name__})" for name, part in event.items()}]
+        case list() if key == "samples":
+            return "(of the last seconds)"
         case [str(), *_] if key == "lines":
             return ["(of a log)"]
         case list():
@@ -97,7 +112,7 @@ def differences(
     """What a plain answer of the release has, and today's has not, or has otherwise."""
     key = at.rpartition(".")[2]
     match released, today:
-        case _, {"failed": why}:
+        case _, {"failed": why} if not at:
             yield Difference(request, at, "(an answer)", why)
         case dict(), dict():
             for name, part in released.items():

@@ -15,10 +15,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
-from tests.released import source
+from tests.released import LATEST, source
 
 FOLDER: Final = Path(__file__).with_name("conversations")
 CONVERSATIONS: Final = sorted(FOLDER.glob("*.txt"))
+"""Those that cover release 0.1.0."""
+
+LATEST_CONVERSATIONS: Final = sorted((FOLDER / LATEST).glob("*.txt"))
+"""Those that cover what release 0.5.0 has in addition."""
 
 FORMS: Final = {
     "shell": r"\$ (?P<command>.+)",

@@ -11,6 +11,27 @@ from typing import Final
 
 from tests.released.comparing import Difference
 
-CORRECTED: Final[Mapping[Difference, str]] = {}
+_PAYMENT_WITHOUT_ORDERS_RIGHT: Final = (
+    'till@lb0> {"id": 1, "call": "confirm_payment", "args": {"order": "{second}",'
+    ' "amount": 790, "reference": "late"}, "session": "{cashier}"}'
+)
+_CONTACT: Final = {
+    "name": "Ann Müller",
+    "email": "ann@example.org",
+    "address": "Gasse 1\n8001 Zürich",
+    "phone": "+41 79 123 45 67",
+    "note": "Ring twice",
+}
+
+CORRECTED: Final[Mapping[Difference, str]] = {
+    Difference(_PAYMENT_WITHOUT_ORDERS_RIGHT, at, released, today): (
+        "0.5.0 shows the customer to a token that only has the right payments"
+    )
+    for at, released, today in (
+        ("ok.user", "ann", "(missing)"),
+        ("ok.contact", str(_CONTACT), "(missing)"),
+        ("ok.changes.0.by", "ann", "~"),
+    )
+}
 """Each difference as the failing test prints it, and why the release was wrong. One
 that is not there any more fails the test, too."""

@@ -8,6 +8,7 @@ import os
 import re
 import select
 import shlex
+import shutil
 import signal
 import subprocess
 import sysconfig
@@ -18,7 +19,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, Final
 
-from tests.released import source
+from tests.released import FIRST, source
 from tests.released.comparing import plain
 from tests.released.conversation import FOLDER, Request
 from tests.released.reading import Answer, parsed, read_response
@@ -140,27 +141,43 @@ class Player:
 
     :param release: have it with the release, not with today's code.
     :param engine: the database that has the shop's objects, if one has.
+    :param version: of the release.
+    :param files: the folder with the conversation's configuration and other files.
     """
 
-    def __init__(self, folder: Path, *, release: bool, engine: str = "") -> None:
+    def __init__(
+        self,
+        folder: Path,
+        *,
+        release: bool,
+        engine: str = "",
+        version: str = FIRST,
+        files: Path = FOLDER,
+    ) -> None:
         folder.mkdir(parents=True)
         ports = map(str, free_ports(len(PORTS)))
-        self.names = {**LENGTHS, **dict(zip(PORTS, ports, strict=True))}
+        self.names = {
+            **LENGTHS,
+            "newline": "\n",
+            **dict(zip(PORTS, ports, strict=True)),
+        }
         self._last: Answer = {}
         self._talks: dict[tuple[str, str], Talk] = {}
         self._admins: dict[str, Admin] = {}
-        for path in FOLDER.iterdir():
+        for path in files.iterdir():
             if path.suffix in (".ini", ".sql"):
                 text = self._filled(path.read_text("utf-8"))
                 if engine and path.name == "cartnet.ini":
                     text = text.replace("name =", f"engine = {engine}\nname =", 1)
                 (folder / path.name).write_text(text, "utf-8")
-        (folder / "examples").symlink_to(source() / "examples")
+            elif path.suffix == ".py":
+                shutil.copy(path, folder)
+        (folder / "examples").symlink_to(source(version) / "examples")
         environment = dict(os.environ)
         scripts = sysconfig.get_path("scripts")
         environment["PATH"] = os.pathsep.join([scripts, environment["PATH"]])
         if release:
-            environment["PYTHONPATH"] = str(source())
+            environment["PYTHONPATH"] = str(source(version))
         self._shell = Shell(folder, environment)
 
     def close(self) -> None:

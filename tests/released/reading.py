@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import csv
 import http.client
+import io
 import json
 import re
 from collections.abc import Iterable
@@ -29,6 +31,8 @@ def read_response(response: http.client.HTTPResponse) -> Answer:
             body = _described(body)
     elif kind.startswith("text/plain"):
         body = _measured(body)
+    elif kind.startswith("text/csv"):
+        body = _rows(body)
     elif kind.startswith("text/html"):
         body = "a page"
     headers = {name: response.getheader(name) for name in HEADERS}
@@ -81,6 +85,12 @@ def _measured(text: str) -> Answer:
         series.setdefault(name, {}).update(_names(re.findall(r"(\w+)=", labels)))
     types = dict(re.findall(r"(?m)^# TYPE (\w+) (\w+)$", text))
     return {"types": types, "series": series}
+
+
+def _rows(text: str) -> list[Answer]:
+    """Read a CSV file by its column names, so that a later version may add columns."""
+    separator = ";" if ";" in text.partition("\n")[0] else ","
+    return list(csv.DictReader(io.StringIO(text, newline=""), delimiter=separator))
 
 
 def _names(names: Iterable[str]) -> Answer:

@@ -6,34 +6,65 @@ version, side by side; the answers of the first say what is right.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 import pytest
 
-from tests.released import source
+from tests.released import FIRST, LATEST, RELEASES, source
 from tests.released.comparing import Difference, differences
-from tests.released.conversation import CONVERSATIONS, has_ended, parse, read
+from tests.released.conversation import (
+    CONVERSATIONS,
+    LATEST_CONVERSATIONS,
+    Request,
+    has_ended,
+    parse,
+    read,
+)
 from tests.released.corrections import CORRECTED
 from tests.released.playing import Player, play, play_both
 
+STANDARD = {"0.5.0/orders", "0.5.0/http", "0.1.0/http"}
+"""The conversations of the standard tier."""
 
-def test_versions(tmp_path: Path) -> None:
+
+def cases() -> Iterator[Any]:
+    """Pair each release with its own conversations, and the latest with all."""
+    for version, path in (
+        *((FIRST, path) for path in CONVERSATIONS),
+        *((LATEST, path) for path in (*CONVERSATIONS, *LATEST_CONVERSATIONS)),
+    ):
+        inherited = version == LATEST and path in CONVERSATIONS
+        name = f"{version}/{path.stem}{f' of {FIRST}' if inherited else ''}"
+        marks = [pytest.mark.standard] if name in STANDARD else []
+        yield pytest.param(version, path, id=name, marks=marks)
+
+
+@pytest.mark.parametrize("version", RELEASES)
+def test_versions(version: str, tmp_path: Path) -> None:
     """What is said to be the release is, and today's version is another one: else
     something would be compared with itself."""
     where = parse("here", "$ python -c 'import cartnet; print(cartnet.__file__)'")
     for release in (True, False):
-        player = Player(tmp_path / str(release), release=release)
+        player = Player(tmp_path / str(release), release=release, version=version)
         ((answer, _),) = play(player, [where])
-        assert Path(answer["out"]).is_relative_to(source()) is release, answer
+        assert Path(answer["out"]).is_relative_to(source(version)) is release, answer
 
 
-@pytest.mark.parametrize("path", CONVERSATIONS, ids=lambda path: path.stem)
-def test_conversation(path: Path, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("version", "path"), list(cases()))
+def test_conversation(version: str, path: Path, tmp_path: Path) -> None:
     """Every answer has all that the release's answer has."""
-    requests = read(path)
-    release = Player(tmp_path / "release", release=True)
-    today = Player(tmp_path / "today", release=False)
+    player = partial(Player, version=version, files=path.parent)
+    release = player(tmp_path / "release", release=True)
+    today = player(tmp_path / "today", release=False)
 
+    compare(release, today, read(path))
+
+
+def compare(release: Player, today: Player, requests: list[Request]) -> None:
+    """Fail on any difference but the known corrections, and if one of those is gone."""
     found: list[Difference] = []
     for request, theirs, ours in play_both(release, today, requests):
         assert has_ended(theirs[0], request.ends), (request.place, theirs[0])

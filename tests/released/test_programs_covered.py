@@ -15,7 +15,13 @@ from typing import Any, Final
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.released import source
-from tests.released.conversation import CONVERSATIONS, FOLDER, Request, read
+from tests.released.conversation import (
+    CONVERSATIONS,
+    FOLDER,
+    LATEST_CONVERSATIONS,
+    Request,
+    read,
+)
 from tests.released.corrections import CORRECTED
 
 PAGES: Final = ("README.md", "docs/protocol.md", "docs/api.md", "docs/operations.md")
@@ -260,4 +266,6 @@ class CoveredTests(SynchronousTestCase):
     def test_corrections(self) -> None:
         """What is allowed to differ is asked for, too."""
         corrected = {difference.request for difference in CORRECTED}
-        self.assertEqual(corrected - {request.text for request in requests()}, set())
+        paths = (*CONVERSATIONS, *LATEST_CONVERSATIONS)
+        asked = {request.text for path in paths for request in read(path)}
+        self.assertEqual(corrected - asked, set())

@@ -76,7 +76,7 @@ def write(folder: Path) -> None:
     (kept / TOLD).write_text(text, "utf-8")
     with tarfile.open(ARCHIVE, "w:xz", preset=9) as archive:
         for path in sorted(kept.iterdir()):
-            archive.add(path, path.name, filter=_nobodys)
+            archive.add(path, path.name, filter=without_owner)
     print(f"{ARCHIVE}: {ARCHIVE.stat().st_size:,} bytes, {len(questions)} questions")
 
 
@@ -138,7 +138,7 @@ def without_times(told: Any, orders: list[str]) -> Any:
     return {k: without_times(v, orders) for k, v in told.items() if k not in late}
 
 
-def _nobodys(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
     entry.uid = entry.gid = 0
     entry.uname = entry.gname = ""
     return entry

@@ -1,4 +1,4 @@
-"""Release 0.1.0 is replaced by the version at hand, process by process, and back."""
+"""A release is replaced by today's version, process by process, and back."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
 from cartnet import __version__, versions
-from tests.released import source
+from tests.released import FIRST, LATEST, source
 from tests.system.clusters import Cluster, running
 from tests.system.customers import Customer
 from tests.system.upgrade.rolling import WAITED_SECONDS_MAX, upgrade
@@ -26,7 +26,15 @@ class RollingTests(SynchronousTestCase):
     def test_any_order(self) -> None:
         """Twelve processes are replaced one by one, in any order. Nobody waits for more
         than a second, nothing is lost or doubled, and all tables stay equal."""
-        outcome = upgrade(Path(self.mktemp()), random.randrange(1_000_000))
+        self._upgrade_from(FIRST)
+
+    def test_any_order_from_the_latest_release(self) -> None:
+        """The upgrade of twelve processes also works from release 0.5.0."""
+        self._upgrade_from(LATEST)
+
+    def _upgrade_from(self, release: str) -> None:
+        seed = random.randrange(1_000_000)
+        outcome = upgrade(Path(self.mktemp()), seed, release=release)
         if outcome.machine.gave_enough:
             lines = "\n".join(outcome.lines)
             self.assertLessEqual(outcome.longest, WAITED_SECONDS_MAX, lines)

@@ -9,13 +9,14 @@ import tempfile
 import time
 from pathlib import Path
 
+from tests.released import LATEST, RELEASES
 from tests.system.upgrade.rolling import WAITED_SECONDS_MAX, upgrade
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="python -m tests.system.upgrade",
-        description="Replace the processes of release 0.1.0 by today's version, one by"
+        description="Replace the processes of a release by today's version, one by"
         " one, while people shop and a live check judges, and go on past the next"
         " recounts of all tables. Exit status 0: all is well; 1: something is wrong,"
         " the lines say what, and the folder is left.",
@@ -35,10 +36,18 @@ def main() -> int:
         help="draws the order, and who is killed and who is away; real processes do"
         " not repeat themselves, so it is no replay [default: the time]",
     )
+    parser.add_argument(
+        "--release",
+        choices=RELEASES,
+        default=LATEST,
+        help=f"the release to start with [default: {LATEST}]",
+    )
     options = parser.parse_args()
     folder = Path(tempfile.mkdtemp(prefix="upgrade-"))
     try:
-        outcome = upgrade(folder / "cluster", options.seed, 60 * options.minutes)
+        outcome = upgrade(
+            folder / "cluster", options.seed, 60 * options.minutes, options.release
+        )
     except AssertionError as error:
         print(f"BROKEN  {error}\nthe cluster's folder is left: {folder / 'cluster'}")
         return 1

@@ -72,9 +72,9 @@ class Groups:
             assert digest == status["digest"], (at, digest, status)
         return statuses
 
-    def wait_until_only_waits(self, absent: str) -> None:
+    def wait_until_only_waits(self, absent: str, version: int) -> None:
         """Wait until the admin line lists all groups as upgraded but for one, whose
-        leader waits for one member."""
+        leader waits for one member and stays at ``version``."""
         waiting = self._members[self.of(absent)]
 
         def listed() -> bool:
@@ -84,7 +84,7 @@ class Groups:
             }
             old = sorted(each for name in waiting for each in said.pop(name))
             return (
-                old == [f"{versions.FIRST}", f"{versions.FIRST}  waits for {absent}"]
+                old == [f"{version}", f"{version}  waits for {absent}"]
                 and said.keys() == self._cluster.addresses.keys() - set(waiting)
                 and all(each == [f"{versions.NEWEST}"] for each in said.values())
             )

@@ -13,7 +13,7 @@ from typing import Final
 
 from cartnet import __version__
 from cartnet.limits import RECOUNT_SECONDS
-from tests.released import source
+from tests.released import FIRST, FORMATS, source
 from tests.system.clusters import Cluster, running
 from tests.system.storm.judge import Judge
 from tests.system.storm.yardstick import Machine, Yardstick
@@ -86,9 +86,13 @@ class Upgrade:
 
     :param seconds: how long that takes at least, the next recounts included; 0 for as
         quickly as it can be done, and without them.
+    :param release: the version that the cluster starts with.
     """
 
-    def __init__(self, cluster: Cluster, plan: Plan, seconds: float) -> None:
+    def __init__(
+        self, cluster: Cluster, plan: Plan, seconds: float, release: str
+    ) -> None:
+        self._release = release
         self._cluster = cluster
         self._plan = plan
         self._seconds = seconds
@@ -131,7 +135,7 @@ class Upgrade:
     def _start_old(self) -> None:
         """Start the released version, with a console of its own."""
         cluster = self._cluster
-        cluster.environment = {"PYTHONPATH": str(source())}
+        cluster.environment = {"PYTHONPATH": str(source(self._release))}
         for name in cluster.addresses:
             self._start(name)
         cluster.start("console", "--role", "console", "--admin", "none")
@@ -151,7 +155,7 @@ class Upgrade:
         if not self._seconds:
             yield
             return
-        released = ["env", f"PYTHONPATH={source()}"]
+        released = ["env", f"PYTHONPATH={source(self._release)}"]
         way: list[str] = random.choice([released, []])
         print(f"live check: {'of the release' if way else 'of today'}", flush=True)
         seed = random.randrange(1_000_000)
@@ -175,7 +179,7 @@ class Upgrade:
                     self._start(name)
             groups.wait_until_whole(groups.of(name))
             _pause_until(due)
-        groups.wait_until_only_waits(absent)
+        groups.wait_until_only_waits(absent, FORMATS[self._release])
         people.shop_on()
         self._start(absent)
         groups.wait_until_upgraded()
@@ -209,7 +213,9 @@ def _pause_until(due: float) -> None:
     time.sleep(max(0.0, due - time.monotonic()))
 
 
-def upgrade(folder: Path, seed: int, seconds: float = 0) -> Outcome:
+def upgrade(
+    folder: Path, seed: int, seconds: float = 0, release: str = FIRST
+) -> Outcome:
     """Upgrade a new cluster in ``folder``, and say in which order.
 
     :raises AssertionError: anything is wrong but that somebody had to wait.
@@ -219,4 +225,4 @@ def upgrade(folder: Path, seed: int, seconds: float = 0) -> Outcome:
         groups = {group: cluster.members(group) for group in cluster.groups}
         plan = Plan.draw(groups, random)
         print(f"seed {seed}: {plan}", flush=True)
-        return Upgrade(cluster, plan, seconds).run(random)
+        return Upgrade(cluster, plan, seconds, release).run(random)

@@ -1,0 +1,114 @@
+"""Questions to the stored shop, with the answers that the release gave."""
+
+from __future__ import annotations
+
+import json
+import re
+from hashlib import sha256
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from tests.released.files import as_then, lasting
+from tests.released.stored.shop import Shop
+from tests.system.waiting import eventually
+
+FILE_NAME: Final = "record.json"
+
+_SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by"})
+
+
+class Record(msgspec.Struct):
+    """What a test needs to know about the stored data.
+
+    :ivar stopped_at: the shop's Unix time when the data was saved.
+    :ivar passwords: by username.
+    :ivar sessions: by username; guests and API tokens have entries, too.
+    :ivar orders: the id of an order in each state, by the name of the state.
+    :ivar pending: the orders that were undecided when the data was saved.
+    :ivar pictures: the SHA-256 of each, by name.
+    :ivar reset_token: of a password reset for ``ann`` that has not been used.
+    :ivar events: how many order events there are once no order is pending.
+    :ivar questions: requests that change nothing. ``as`` names the user who asks.
+    :ivar answers: one for each question.
+    """
+
+    stopped_at: int = 0
+    passwords: dict[str, str] = {}
+    sessions: dict[str, str] = {}
+    orders: dict[str, str] = {}
+    pending: list[str] = []
+    pictures: dict[str, str] = {}
+    reset_token: str = ""
+    events: int = 0
+    questions: list[dict[str, Any]] = []
+    answers: list[dict[str, Any]] = []
+
+    @staticmethod
+    def read(folder: Path) -> Record:
+        return msgspec.json.decode((folder / FILE_NAME).read_bytes(), type=Record)
+
+    def write(self, folder: Path) -> None:
+        (folder / FILE_NAME).write_bytes(msgspec.json.format(msgspec.json.encode(self)))
+
+    def call(self, shop: Shop, user: str, call: str, /, **args: Any) -> dict[str, Any]:
+        """Make a call that must succeed."""
+        answer = self.ask(shop, {"as": user, "call": call, "args": args})
+        assert "ok" in answer, (call, args, answer)
+        return dict(answer["ok"])
+
+    def ask(self, shop: Shop, question: dict[str, Any]) -> dict[str, Any]:
+        """Send a request with the session of the user that it names."""
+        request = dict(question)
+        if user := request.pop("as"):
+            request["session"] = self.sessions[user]
+        return shop.ask(request)
+
+    def log_in(self, shop: Shop, *users: str) -> None:
+        """Give these users, by default all who have a password, a new session."""
+        for user in users or self.passwords:
+            account = {"username": user, "password": self.passwords[user]}
+            self.sessions[user] = self.call(shop, "", "login", **account)["session"]
+
+    def feed(self, shop: Shop) -> list[dict[str, Any]]:
+        """Return all order events."""
+        return list(self.call(shop, "operator", "list_order_events")["events"])
+
+    def waiting(self, shop: Shop) -> dict[str, int]:
+        """Return how many events each receiver has yet to take."""
+        receivers = self.call(shop, "operator", "list_receivers")["receivers"]
+        return {each["name"]: each["waiting"] for each in receivers}
+
+    def current_answers(self, shop: Shop) -> list[dict[str, Any]]:
+        """Ask all questions, once the shop has finished what it was doing."""
+        eventually(lambda: len(self.feed(shop)) >= self.events, "the feed is complete")
+        eventually(
+            lambda: self.waiting(shop)["webhook:warehouse"] == 0,
+            "the webhook is served",
+        )
+        answers = [self.ask(shop, question) for question in self.questions]
+        return [self._stable(lasting(answer)) for answer in answers]
+
+    def verify(self, shop: Shop, *, restored: bool = False) -> None:
+        """Check that the shop says all that the release said, and has its pictures.
+
+        :param restored: ignore the random prefix that each restore gives to cursors.
+        """
+        both = [self.current_answers(shop), self.answers]
+        if restored:
+            both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
+        pairs = zip(*both, strict=True)
+        for question, (today, released) in zip(self.questions, pairs, strict=True):
+            assert as_then(today, released) == released, (question, today, released)
+        for name, digest in self.pictures.items():
+            assert sha256(shop.http(f"/pictures/{name}")).hexdigest() == digest
+
+    def _stable(self, value: Any) -> Any:
+        """Remove the times that depend on when the data is opened."""
+        if isinstance(value, list):
+            return [self._stable(each) for each in value]
+        if not isinstance(value, dict):
+            return value
+        late = _SET_WHEN_DECIDED if value.get("id") in self.pending else ()
+        return {k: self._stable(v) for k, v in value.items() if k not in late}

@@ -1,0 +1,213 @@
+"""Today's version opens what release 0.5.0 stored, and gives the same answers."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sqlite3
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.postgresql.server import Server
+from tests.released import LATEST, extract, source
+from tests.released.stored.history import CONTACT
+from tests.released.stored.record import Record
+from tests.released.stored.shop import ARCHIVE, Shop, shop_in
+from tests.system.test_receivers import Receiver
+from tests.system.waiting import eventually
+
+Rows = dict[tuple[str, str], list[dict[str, Any]]]
+"""The rows of each table, by group and table name."""
+
+CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
+"""Tables with the version, the time of last use, or the progress of background jobs."""
+
+
+@pytest.fixture
+def stored(tmp_path: Path) -> Path:
+    """The unpacked archive."""
+    extract(ARCHIVE, tmp_path / "stored")
+    return tmp_path / "stored"
+
+
+@pytest.fixture(params=["replicas", "postgresql"])
+def empty_shop(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Shop]:
+    """A shop on each engine that has not been started."""
+    server = request.getfixturevalue("server") if request.param != "replicas" else None
+    with shop_in(tmp_path / "shop", server, ("s1", "s2")) as shop:
+        yield shop
+
+
+def install(shop: Shop, folder: Path) -> Record:
+    """Give a shop the stored data and the date on which that was stored."""
+    record = Record.read(folder)
+    shutil.copytree(folder / "db", shop.cluster.folder / "db")
+    if shop.server is not None:
+        shop.server.sql((folder / "dump.sql").read_text("utf-8"), shop.database)
+    shop.set_clock(record.stopped_at)
+    return record
+
+
+def released_tables() -> list[str]:
+    """Ask the release for the names of its state machines' tables."""
+    code = (
+        "import json; from cartnet.shop.state import TABLES;"
+        " print(json.dumps(list(TABLES)))"
+    )
+    output = subprocess.check_output([sys.executable, "-c", code], cwd=source(LATEST))
+    return list(json.loads(output))
+
+
+def rows_in(folder: Path) -> Rows:
+    """Read the tables of one replica of each group."""
+    rows: Rows = {}
+    tables = released_tables()
+    for name in ("lb0", "s1r1", "s2r0", "it0"):
+        with closing(sqlite3.connect(folder / f"{name}.db")) as file:
+            file.row_factory = sqlite3.Row
+            for (table,) in file.execute("SELECT name FROM sqlite_master").fetchall():
+                if table in tables:
+                    found = file.execute(f"SELECT * FROM {table}")
+                    rows[name, table] = [dict(row) for row in found]
+    return rows
+
+
+def test_archive_fills_every_table(stored: Path) -> None:
+    """The other tests would prove nothing about a table without rows."""
+    rows = rows_in(stored / "replicas" / "db")
+
+    filled = {table for (_, table), found in rows.items() if found}
+    assert filled == set(released_tables())
+
+
+@pytest.mark.standard
+def test_replica_files(stored: Path, tmp_path: Path) -> None:
+    """The files include a replaced member, a recovered group, a replica that needs a
+    snapshot, and two checkouts that were cut off."""
+    with shop_in(tmp_path / "shop") as shop:
+        record = install(shop, stored / "replicas")
+        shop.start()
+        shop.cluster.wait_until_upgraded()
+
+        record.verify(shop)
+        continue_trading(shop, record)
+
+        for group in shop.cluster.groups:
+            shop.cluster.wait_until_caught_up(group)
+        shop.cluster.stop()
+        assert shop.tool("check").endswith("clean\n")
+        assert not list(shop.cluster.folder.glob("db/*.set-aside-*"))
+
+
+def test_replica_files_keep_their_rows(stored: Path, tmp_path: Path) -> None:
+    """Today's version leaves every value that the release leaves, also those that no
+    answer shows."""
+    rows = {}
+    for version in ("release", "today"):
+        with shop_in(tmp_path / version) as shop:
+            record = install(shop, stored / "replicas")
+            if version == "release":
+                shop.use_release()
+            shop.start()
+            if version == "today":
+                shop.cluster.wait_until_upgraded()
+            record.verify(shop)
+            shop.cluster.stop()
+            rows[version] = rows_in(shop.cluster.folder / "db")
+
+    # Rows that opening changes have times and log indexes that differ from run to run.
+    for place, before in rows_in(stored / "replicas" / "db").items():
+        untouched = [row for row in before if row in rows["release"][place]]
+        if place[1] not in CHANGED_BY_OPENING:
+            today = [row.items() for row in rows["today"][place]]
+            for row in untouched:
+                assert any(row.items() <= each for each in today), (place, row)
+
+
+@pytest.mark.standard
+def test_postgresql_database(stored: Path, tmp_path: Path, server: Server) -> None:
+    with shop_in(tmp_path / "shop", server) as shop:
+        record = install(shop, stored / "postgresql")
+        shop.start()
+
+        record.verify(shop)
+        continue_trading(shop, record)
+
+        shop.cluster.stop()
+
+
+def test_backup(stored: Path, empty_shop: Shop) -> None:
+    """After a restore into either engine, the answers are those that the release gives
+    after its own restore."""
+    shop, record = empty_shop, Record.read(stored / "backup")
+    shop.set_clock(record.stopped_at)
+    shop.tool("restore", str(stored / "backup" / "shop.backup"))
+    shop.start()
+    record.log_in(shop)
+
+    record.verify(shop, restored=True)
+    finish_orders(shop, record)
+
+    shop.cluster.stop()
+
+
+def continue_trading(shop: Shop, record: Record) -> None:
+    """Pick up everything that was left unfinished."""
+    imported = record.call(shop, "clerk", "import_items", batch="half", parts=1)
+    assert imported["added"] == 1
+    order = record.call(shop, "guest", "checkout", contact=CONTACT)
+    assert [line["item"] for line in order["lines"]] == ["shirt-m"]
+    finish_orders(shop, record)
+    resume_webhook(shop, record)
+
+    record.passwords["ann"] = password = "chosen after the upgrade"
+    reset = {"username": "ann", "reset_token": record.reset_token, "password": password}
+    record.call(shop, "", "reset_password", **reset)
+    record.log_in(shop, "ann")
+
+
+def finish_orders(shop: Shop, record: Record) -> None:
+    """Pay, ship, refund and cancel stored orders, and place a new one."""
+
+    def call(user: str, name: str, state: str, **args: Any) -> dict[str, Any]:
+        return record.call(shop, user, name, order=record.orders[state], **args)
+
+    def stock() -> int:
+        return int(record.call(shop, "", "get_item", item="tea")["stock"])
+
+    total = call("provider", "get_order", "unpaid")["total"]
+    paid = call("provider", "confirm_payment", "unpaid", amount=total, reference="new")
+    assert paid["status"] == "placed"
+    shipped = call("clerk", "mark_order", "packed", delivery="shipped")
+    assert shipped["delivery"] == "shipped"
+    refunded = call("provider", "confirm_refund", "refund due")
+    assert refunded["payment"]["refund"] == "done"
+    before = stock()
+    call("clerk", "cancel_order", "placed")
+    assert stock() == before + 2
+
+    known = record.call(shop, "clerk", "find_orders")["orders"]
+    record.call(shop, "ann", "add_to_cart", item="tea", quantity=1)
+    new = record.call(shop, "ann", "checkout", contact=CONTACT)
+    assert new["number"] > max(order["number"] for order in known)
+    assert new["id"] not in {order["id"] for order in known}
+
+
+def resume_webhook(shop: Shop, record: Record) -> None:
+    """The stopped webhook gets every event, and the working one no old event again."""
+    books = Receiver(shop.books_port)
+    try:
+        record.call(shop, "operator", "resume_receiver", name="webhook:books")
+        eventually(lambda: len(books.taken) > record.events, "the events arrive")
+    finally:
+        books.end()
+    cursors = [event["cursor"] for event in record.feed(shop)][: record.events]
+    assert [event["cursor"] for event in books.taken[: record.events]] == cursors
+    # The last one may belong to an order that was pending.
+    assert not {event["cursor"] for event in shop.warehouse.taken} & {*cursors[:-1]}

@@ -1,0 +1,93 @@
+"""The conversations use every name in the interfaces of release 0.5.0."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+from typing import Final
+
+from tests.released import LATEST, source
+from tests.released.conversation import (
+    CONVERSATIONS,
+    FOLDER,
+    LATEST_CONVERSATIONS,
+    read,
+)
+
+LIST_NAMES: Final = """
+import json
+from cartnet.tools.main import _parser
+from cartnet.topology.settings import KEYS
+from cartnet.wire.verbs import VERBS
+
+tools = _parser()._subparsers._group_actions[0].choices
+print(json.dumps({
+    "tools": {
+        name: [max(each.option_strings, key=len) for each in tool._actions
+               if each.option_strings]
+        for name, tool in tools.items()
+    },
+    "keys": [key for keys in KEYS.values() for key in keys],
+    "verbs": list(VERBS),
+}))
+"""
+
+SHARED_OPTIONS: Final = {"--help", "--config", "--data"}
+"""Defined once for many tools, so one use is enough."""
+
+
+def requests() -> list[str]:
+    """Return the text of every request."""
+    paths = (*CONVERSATIONS, *LATEST_CONVERSATIONS)
+    return [request.text for path in paths for request in read(path)]
+
+
+def page(name: str) -> str:
+    return (source(LATEST) / "docs" / name).read_text("utf-8")
+
+
+def test_calls_and_their_arguments() -> None:
+    calls = page("protocol.md").partition("## Between processes")[0]
+    tables = "".join(re.findall(r"(?m)^\| call \| args .*\n((?:\|.*\n)+)", calls))
+    rows = re.findall(r"(?m)^\| `(\w+)` \|([^|]*)\|", tables)
+    said = requests()
+
+    missing = set()
+    for call, arguments in rows:
+        uses = " ".join(text for text in said if f'"call": "{call}"' in text)
+        names = (call, *re.findall(r"`(\w+)[`:]", arguments))
+        missing |= {(call, name) for name in names if f'"{name}"' not in uses}
+    assert len(rows) > 50
+    assert missing == set()
+
+
+def test_routes() -> None:
+    routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", page("api.md"))
+    said = "\n".join(requests())
+
+    missing = set()
+    for method, path in routes:
+        option = "" if method == "GET" else f"-X {method} "
+        pattern = re.sub(r"{\w+}", r"[^/ ]+", path)
+        if not re.search(rf"(?m)curl {option}'?/api/v1{pattern}([ ?']|$)", said):
+            missing.add((method, path))
+    assert len(routes) > 40
+    assert missing == set()
+
+
+def test_tools_admin_commands_and_keys() -> None:
+    command = [sys.executable, "-c", LIST_NAMES]
+    names = json.loads(subprocess.check_output(command, cwd=source(LATEST)))
+    said = requests()
+    admin = " ".join(text for text in said if "@admin>" in text).split()
+    settings = "".join(path.read_text("utf-8") for path in FOLDER.rglob("*.ini"))
+
+    missing = {verb for verb in names["verbs"] if verb not in admin}
+    missing |= {key for key in names["keys"] if f"\n{key} =" not in settings}
+    for tool, options in names["tools"].items():
+        uses = " ".join(text for text in said if f"cartnet {tool}" in text).split()
+        wanted = {tool, *options} - SHARED_OPTIONS
+        missing |= {f"{tool}: {name}" for name in wanted if name not in uses}
+    assert missing == set()

@@ -1,0 +1,30 @@
+"""Programs written for release 0.5.0 on PostgreSQL get the answers that they know."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from tests.postgresql.server import Server
+from tests.released import LATEST
+from tests.released.conversation import FOLDER, read
+from tests.released.playing import Player
+from tests.released.test_programs import compare
+
+
+@pytest.mark.parametrize("name", ["accounts", "catalogue", "http"])
+def test_conversation(name: str, tmp_path: Path, server: Server) -> None:
+    """The release and today's version each have a database of their own."""
+    player = partial(Player, version=LATEST, files=FOLDER / LATEST)
+    release, today = (
+        player(
+            tmp_path / side,
+            release=side == "release",
+            engine=server.database(f"{side}_{name}"),
+        )
+        for side in ("release", "today")
+    )
+
+    compare(release, today, read(FOLDER / LATEST / f"{name}.txt"))

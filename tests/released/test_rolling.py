@@ -1,0 +1,143 @@
+"""Release 0.5.0 is replaced host by host, while orders are placed, paid and shipped."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from cartnet import __version__
+from tests.postgresql.server import Server
+from tests.released import LATEST, source
+from tests.released.files import as_then
+from tests.released.stored.history import CONTACT
+from tests.system.clusters import Cluster, running
+from tests.system.customers import Customer
+from tests.system.waiting import eventually
+
+PASSWORD = "of the operator"
+SETTINGS = f"""[operator]
+password = {PASSWORD}
+[shop]
+currency = CHF
+shipping = 590
+tax = 8.1
+payment = outside
+"""
+
+
+class Rollout:
+    """Hosts that each run one replica of every group, and the orders sold through them.
+
+    :ivar orders: the last answer about each order, by id.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.orders: dict[str, dict[str, Any]] = {}
+        for host in range(len(cluster.balancers)):
+            self._start(host, {"PYTHONPATH": str(source(LATEST))})
+            if "it" not in cluster.groups:
+                # Processes of the release complain if they create the tables at once.
+                cluster.wait_until_says(f"host{host}", "serving after")
+        cluster.wait_until_serving()
+        with Customer("operator", cluster.balancers, PASSWORD) as operator:
+            operator.log_in()
+            rights = {"name": "office", "rights": ["orders", "payments"]}
+            self._token = operator.call("create_token", rights)["token"]
+
+    def _start(self, host: int, environment: dict[str, str]) -> None:
+        cluster = self.cluster
+        cluster.environment = environment
+        names = [cluster.members(group)[host] for group in cluster.groups]
+        options = [f"--replica={name}" for name in names]
+        cluster.start(f"host{host}", *options, "--admin", "none")
+
+    def replace(self, host: int) -> None:
+        """Run today's version on a host, and wait until it serves."""
+        name = f"host{host}"
+        self.cluster.wait_until_says(name, f"cartnet {LATEST},")
+        self.cluster.stop(name)
+        self._start(host, {})
+
+        def serves() -> bool:
+            self.cluster.check_running()
+            said = self.cluster.out(name).partition(f"cartnet {__version__},")[2]
+            return "serving after" in said
+
+        eventually(serves, f"{name} serves")
+
+    def _staff(self, balancer: str) -> Customer:
+        staff = Customer("", [balancer])
+        staff.session = self._token
+        return staff
+
+    def sell(self) -> None:
+        """Through each balancer, sell to a guest; ship through the next balancer."""
+        balancers = self.cluster.balancers
+        for here, there in zip(balancers, [*balancers[1:], balancers[0]], strict=True):
+            with Customer("", [here]) as guest, self._staff(there) as staff:
+                guest.session = guest.call("create_guest")["session"]
+                cart = guest.call("add_to_cart", {"item": "A", "quantity": 1})
+                terms = {"version": cart["version"], "contact": CONTACT}
+                order = guest.call("checkout", terms)
+                assert (order["status"], order["total"]) == ("unpaid", 690)
+                named = {"order": order["id"]}
+                payment = {"amount": 690, "reference": order["id"]}
+                staff.call("confirm_payment", {**named, **payment})
+                parcel = {"delivery": "shipped", "tracking": "T-1", "note": "By post"}
+                staff.call("mark_order", {**named, **parcel})
+                self.orders[order["id"]] = guest.call("get_order", named)
+
+    def verify(self) -> None:
+        """Every order is there as it was, with its stock taken and three events."""
+        with self._staff(self.cluster.balancers[0]) as staff:
+            found = {each["id"]: each for each in staff.call("find_orders")["orders"]}
+            assert found.keys() == self.orders.keys()
+            assert as_then(found, self.orders) == self.orders
+            assert staff.call("get_item", {"item": "A"})["stock"] == 100 - len(found)
+            feed = partial(staff.call, "list_order_events")
+            eventually(lambda: len(feed()["events"]) >= 3 * len(found), "a whole feed")
+            ids = [event["order"]["id"] for event in feed()["events"]]
+            assert sorted(ids) == sorted(3 * list(found))
+
+
+@pytest.mark.standard
+def test_replicas(tmp_path: Path) -> None:
+    """Old leaders have a new follower, then new leaders have an old follower."""
+    groups = {"lb": 3, "s1": 3, "it": 3}
+    with running(tmp_path / "cluster", groups, extra=SETTINGS) as cluster:
+        rollout = Rollout(cluster)
+        rollout.sell()
+        for host in (1, 0, 2):
+            rollout.replace(host)
+            for group in groups:
+                cluster.wait_until_leads(cluster.members(group)[0])
+            rollout.sell()
+            for group in groups:
+                cluster.wait_until_caught_up(group)
+        cluster.wait_until_upgraded()
+        rollout.sell()
+
+        rollout.verify()
+        cluster.stop()
+        assert cluster.tool("check").stdout.endswith("clean\n")
+        assert not list(cluster.folder.glob("db/*.set-aside-*"))
+
+
+def test_postgresql(tmp_path: Path, server: Server) -> None:
+    """An old and a new process share the database."""
+    engine = server.database("rolling")
+    with running(
+        tmp_path / "cluster", {"lb": 2}, engine=engine, extra=SETTINGS
+    ) as cluster:
+        rollout = Rollout(cluster)
+        rollout.sell()
+        for host in (0, 1):
+            rollout.replace(host)
+            rollout.sell()
+
+        rollout.verify()
+        cluster.stop()
