@@ -257,6 +257,8 @@ class Process(Service):
                 return f"none here: another process of cluster {cluster} has {text}"
             raise
         place = listening(text)
+        if place.encrypted:
+            return "cartnet ctl list"
         if place.port is None:
             return f"{text}, or: cartnet ctl list"
         return f"telnet {place.host} {place.port}, or: cartnet ctl list"

@@ -11,6 +11,7 @@ from cartnet.topology.settings import SET
 from cartnet.topology.shop import per_minute_text, tax_text
 
 _PASSWORD: Final = re.compile(r"(?<=//)([^:]*:).*(?=@)|([?&]\w*password=)[^&]*")
+_TOKEN_AS_USER: Final = re.compile(r"(?<=://)[^/?#:]+(?=@)")
 
 
 def to_ini(configuration: Configuration) -> str:
@@ -83,7 +84,7 @@ def to_ini(configuration: Configuration) -> str:
     }
     for webhook in configuration.webhooks:
         sections[f"{PREFIX}{webhook.name}"] = {
-            "url": _without_password(webhook.url),
+            "url": _without_password(_TOKEN_AS_USER.sub(SET, webhook.url, count=1)),
             "secret": SET,
         }
     if (backups := configuration.backups) is not None:

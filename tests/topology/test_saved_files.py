@@ -129,3 +129,13 @@ def test_error_explains_a_comment() -> None:
 def test_upper_case_key_gets_a_hint_and_hides_its_secret() -> None:
     with pytest.raises(ConfigurationError, match=r"not shown.*did you mean secret"):
         parse(f"{GROUPS}[cluster]\nSECRET = hush\n", "x.ini")
+
+
+@pytest.mark.parametrize("credentials", ["hush", "shop:hush"])
+def test_webhook_credentials_are_not_shown(credentials: str) -> None:
+    webhook = f"url = https://{credentials}@books.example/\nsecret = {'A' * 44}\n"
+
+    shown = to_ini(parse(f"{GROUPS}[webhook:books]\n{webhook}", "x.ini"))
+
+    assert "(set)@books.example/" in shown
+    assert "hush" not in shown
