@@ -18,6 +18,9 @@ if TYPE_CHECKING:
 PAYMENTS: Final = ("confirm_payment", "confirm_refund")
 """What a provider may say, whose token has no other right."""
 
+FORBIDDEN_SHARE: Final = 0.1
+"""The share of the other calls that the provider attempts without the right."""
+
 KEYED: Final = ("mark_order", "confirm_refund")
 """What is remembered with its key; the rest is done once by its nature."""
 
@@ -134,7 +137,7 @@ class Merchant(Caller):
         """Do something to an order, and at times the same once more."""
         user, session = NAME, self.session
         if self._provider is not None and (
-            call in PAYMENTS or self.random.random() < 0.02
+            call in PAYMENTS or self.random.random() < FORBIDDEN_SHARE
         ):
             user, session = self._provider
         args = {"order": order["id"], **args}
@@ -184,4 +187,4 @@ def _other(reference: str) -> str:
 
 
 def _is_due(order: dict[str, Any]) -> bool:
-    return bool(order["payment"]["refund"] == "due")
+    return bool(order["payment"].get("refund") == "due")

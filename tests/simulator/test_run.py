@@ -20,6 +20,7 @@ from cartnet.simulator.run import RARE, Run
 from cartnet.topology.shop import Terms
 from cartnet.workload.findings import Incorrect, Stuck
 from tests.released import RELEASES, source
+from tests.simulator.mutants.scripts import leave_order_unpaid
 from tests.simulator.processes import said
 from tests.simulator.profiles import DEFAULTS, ScriptedRun
 from tests.simulator.running import SEEDS_MAX, assert_clean, assert_reached
@@ -70,24 +71,12 @@ def ends_with_unwritten_hold(seed: int) -> bool:
     """
     held: list[str | None] = []
 
-    def order(run: ScriptedRun) -> None:
-        run.open_shop()
-        run.crowd.stop()
-        run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
-        device = run.crowd.devices[0]
-        for call, args in (
-            ("add_to_cart", {"item": "A", "quantity": 1}),
-            ("checkout", {}),
-        ):
-            done = run.cluster.do(device.do(device.user, call, args, key=device.key()))
-        assert done.answer["status"] == "unpaid"
-
     def trace(line: str) -> None:
         if "all members count again" in line:
             held.append(settling.held(run.cluster))
 
     options = replace(DEFAULTS, users=1, terms=Terms(payment_seconds=10))
-    run = ScriptedRun(seed, options, order, trace)
+    run = ScriptedRun(seed, options, leave_order_unpaid, trace)
     outcome = run.run(0)
     assert outcome.status == 0, f"seed {seed}: {outcome.told}"
     return held == [None]

@@ -30,7 +30,9 @@ class Plan:
 
 
 SINGLE = {"lb": 1, "s1": 1, "it": 1}
+TWO_SHARDS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 SLOW_DISK = Speed(job=0.000_3, sync=0.02)
+HOLD = Terms(payment_seconds=2)
 
 PROFILES: dict[str, Profile] = {
     # Workloads without faults.
@@ -41,14 +43,11 @@ PROFILES: dict[str, Profile] = {
     "many digests": random_faults(seconds=3, many_digests=True),
     "shoppers": random_faults(seconds=3, sizes=SINGLE, users=3, stock=20),
     "small cache": random_faults(sizes=SINGLE, objects_kept=1),
-    "two shards": random_faults(seconds=3, sizes={**SINGLE, "s2": 1}, users=4),
+    "two shards": random_faults(seconds=3, sizes=TWO_SHARDS, users=4),
     "operator": random_faults(
         seconds=3, sizes=SINGLE, users=0, think_seconds=0.005, stock=20
     ),
-    "unpaid orders": random_faults(
-        seconds=8, sizes=SINGLE, terms=Terms(payment_seconds=2)
-    ),
-    "replicated unpaid orders": random_faults(terms=Terms(payment_seconds=2)),
+    "merchant": random_faults(seconds=8, sizes=SINGLE, terms=HOLD),
     # Random faults.
     "crashes": random_faults("crash", log_kept=5),
     "leader crashes": random_faults("crash leader", disk=SLOW_DISK),
@@ -82,6 +81,12 @@ PROFILES: dict[str, Profile] = {
     "lost request": scripted(scripts.lose_checkout_request),
     "lost decision": scripted(scripts.lose_checkout_decision, stock=1_000),
     "lost reply": scripted(scripts.crash_shard_before_reply),
+    "contested names": scripted(scripts.race_for_usernames, sizes=TWO_SHARDS),
+    "expiry": scripted(scripts.leave_order_unpaid, terms=HOLD),
+    "repeated reports": scripted(
+        scripts.repeat_reports_to_inventory, sizes=SINGLE, terms=HOLD
+    ),
+    "repeated refusal": scripted(scripts.repeat_refused_call, sizes=SINGLE),
     "wrong total": scripted(scripts.check_out_at_wrong_total, sizes=SINGLE),
     "too much taken out": scripted(scripts.take_out_too_much_stock, sizes=SINGLE),
     "early login": scripted(scripts.log_in_before_operator_exists, sizes=SINGLE),
@@ -115,7 +120,7 @@ PLANS = {
     "M9": Plan("calm", "S4"),
     "M10": Plan("too much taken out", "S7 F3"),
     "M11": Plan("replayed snapshot", "R8 S4 S1"),
-    "M12": Plan("two shards", "S9"),
+    "M12": Plan("contested names", "S9"),
     "M13": Plan("failed table write", "S4 R13 S1"),
     "M14": Plan("calm", "R7 S1"),
     "M15": Plan("preferred is behind", "R4"),
@@ -137,7 +142,7 @@ PLANS = {
     "M33": Plan("wrong total", "S7 F3"),
     "M34": Plan("shoppers", "K1 S1"),
     "M35": Plan("shoppers", "K1 S5"),
-    "M36": Plan("shoppers", "S10 S6 K1"),
+    "M36": Plan("wrong total", "S10 S6 K1"),
     "M37": Plan("shoppers", "S1"),
     "M38": Plan("shoppers", "S6 O1"),
     "M39": Plan("clock jumps", "S6"),
@@ -167,9 +172,9 @@ PLANS = {
     "M64": Plan("empty disk", "R7"),
     "M65": Plan("short log", "L1"),
     "M66": Plan("crashes", "S4"),
-    "M67": Plan("shoppers", "K3 S6"),
+    "M67": Plan("repeated refusal", "K3 S6"),
     "M68": Plan("wrong total", "O3"),
-    "M69": Plan("operator", "L1"),
+    "M69": Plan("expiry", "L1"),
     "M70": Plan("shoppers", "W7"),
     "M71": Plan("shoppers", "O5"),
     "M72": Plan("shoppers", "S6"),
@@ -192,19 +197,19 @@ PLANS = {
     "M89": Plan("leader crashes", "S4 S1"),
     "M90": Plan("crashes", "S4 R5"),
     "M91": Plan("calm", "R12 S4"),
-    "M92": Plan("unpaid orders", "S7"),
-    "M93": Plan("replicated unpaid orders", "S4"),
-    "M94": Plan("unpaid orders", "I3 I4 O2"),
-    "M95": Plan("unpaid orders", "I3"),
-    "M96": Plan("unpaid orders", "F1"),
-    "M97": Plan("unpaid orders", "F1"),
-    "M98": Plan("unpaid orders", "O2"),
-    "M99": Plan("unpaid orders", "I7"),
-    "M100": Plan("unpaid orders", "S7"),
-    "M101": Plan("unpaid orders", "O1 O2 S8"),
-    "M102": Plan("unpaid orders", "F1 F3 O2"),
-    "M103": Plan("unpaid orders", "A1"),
-    "M104": Plan("unpaid orders", "I4 O2 O1 F1"),
+    "M92": Plan("repeated reports", "S7"),
+    "M93": Plan("expiry", "S4"),
+    "M94": Plan("merchant", "I3 I4 O2"),
+    "M95": Plan("merchant", "I3"),
+    "M96": Plan("repeated reports", "F1"),
+    "M97": Plan("merchant", "F1"),
+    "M98": Plan("merchant", "O2"),
+    "M99": Plan("expiry", "I7"),
+    "M100": Plan("merchant", "S7"),
+    "M101": Plan("merchant", "O1 O2 S8"),
+    "M102": Plan("merchant", "F1 F3 O2"),
+    "M103": Plan("merchant", "A1"),
+    "M104": Plan("merchant", "I4 O2 O1 O5 F1"),
     "M105": Plan("operator", "S5 S4 S7"),
     "M110": Plan("small cache", "S6 S4 K3 O1"),
     "M111": Plan("calm", "R5 S4"),

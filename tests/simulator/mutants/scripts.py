@@ -10,6 +10,7 @@ import sqlite3
 from dataclasses import replace
 from typing import Any
 
+from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import deferLater
 
 from cartnet import versions
@@ -18,6 +19,7 @@ from cartnet.errors import Refused
 from cartnet.simulator.faults.disks import WRITES
 from cartnet.simulator.faults.replays import Replays
 from cartnet.simulator.faults.victims import Victims
+from cartnet.workload.history import Operation
 from tests.simulator.profiles import NotReached, ScriptedRun
 
 SHARD = "s1"
@@ -83,18 +85,38 @@ def _appends_soon(run: ScriptedRun, raft: Raft) -> bool:
     return run.run_until(lambda: raft.synced_index > last_index, 0.3)
 
 
-def _cut_at_message(run: ScriptedRun, source: str, target: str, part: bytes) -> None:
-    """Wait until ``source`` writes ``part``; lose that write and all later ones."""
+def _cut_at_message(
+    run: ScriptedRun, source: str, part: bytes, *, lost: tuple[str, str]
+) -> None:
+    """Wait until ``source`` is about to write ``part``, and cut one link then.
+
+    :param lost: the source and the target of the link, which loses all it is given.
+    """
     network = run.cluster.world.network
     hooks = network.before_write.setdefault(source, {})
 
     def cut(data: bytes) -> None:
         if part in data:
             del hooks[cut]
-            network.cut([source], [target], "lost")
+            network.cut([lost[0]], [lost[1]], "lost")
 
     hooks[cut] = None
     run.wait(f"{source} writes {part!r}", lambda: cut not in hooks)
+
+
+def _open_idle_shop(run: ScriptedRun) -> None:
+    """Log all in and stop them. The first cart is empty, and ten of A are in stock."""
+    run.open_shop()
+    run.crowd.stop()
+    run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
+    run.cluster.do(run.crowd.operator.put("A", 10))
+    run.cluster.do(run.crowd.devices[0].empty_cart())
+
+
+def _call(run: ScriptedRun, call: str, **args: object) -> Operation:
+    """Have the first customer make a call under a new key."""
+    device = run.crowd.devices[0]
+    return run.cluster.do(device.do(device.user, call, args, key=device.key()))
 
 
 def _give_up_calls(run: ScriptedRun) -> None:
@@ -361,7 +383,7 @@ def lose_checkout_request(run: ScriptedRun) -> None:
     leader crashes."""
     run.open_shop()
     leader = _leader(run)
-    _cut_at_message(run, leader, INVENTORY, b'"take"')
+    _cut_at_message(run, leader, b'"take"', lost=(leader, INVENTORY))
     _give_up_calls(run)
     run.cluster.kill(leader)
 
@@ -371,7 +393,7 @@ def lose_checkout_decision(run: ScriptedRun) -> None:
     gives up, and the shard's leader crashes."""
     run.open_shop()
     leader = _leader(run)
-    _cut_at_message(run, INVENTORY, leader, b'"taken"')
+    _cut_at_message(run, INVENTORY, b'"taken"', lost=(INVENTORY, leader))
     _give_up_calls(run)
     run.cluster.kill(leader)
 
@@ -385,29 +407,64 @@ def crash_shard_before_reply(run: ScriptedRun) -> None:
     _give_up_calls(run)
 
 
+def race_for_usernames(run: ScriptedRun) -> None:
+    """Two customers register each of several usernames at the same moment."""
+    _open_idle_shop(run)
+    calls = [
+        device.do(
+            name,
+            "create_account",
+            {"username": name, "password": f"password of {device.name}"},
+            key=device.key(),
+            anonymous=True,
+        )
+        for name in (f"contested{number}" for number in range(8))
+        for device in run.crowd.devices[:2]
+    ]
+    run.cluster.do(gatherResults([Deferred.fromCoroutine(call) for call in calls]))
+
+
+def leave_order_unpaid(run: ScriptedRun) -> None:
+    """The last thing that any customer does is an order that is never paid."""
+    _open_idle_shop(run)
+    _call(run, "add_to_cart", item="A", quantity=1)
+    if _call(run, "checkout").answer["status"] != "unpaid":
+        raise NotReached("an unpaid order")
+
+
+def repeat_reports_to_inventory(run: ScriptedRun) -> None:
+    """The shard crashes after reporting an order's event, and again after returning
+    its stock. It has heard no answer, so it repeats both requests."""
+    leave_order_unpaid(run)
+    for call in (b'"place_events"', b'"take_back"'):
+        leader = _leader(run)
+        _cut_at_message(run, leader, call, lost=(INVENTORY, leader))
+        run.cluster.run_for(0.05)
+        run.cluster.kill(leader)
+        run.cluster.world.network.heal()
+        run.cluster.start(leader)
+
+
 def check_out_at_wrong_total(run: ScriptedRun) -> None:
     """A customer confirms a total that the cart does not have."""
-    run.open_shop()
-    run.crowd.stop()
-    run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
-    device, item = run.crowd.devices[0], run.crowd.share.items[0]
-    run.cluster.do(run.crowd.operator.put(item, 10))
-    run.cluster.do(device.empty_cart())
-    for call, args in (
-        ("add_to_cart", {"item": item, "quantity": 1}),
-        ("checkout", {"expected_total": 1}),
-    ):
-        run.cluster.do(device.do(device.user, call, args, key=device.key()))
+    _open_idle_shop(run)
+    _call(run, "add_to_cart", item="A", quantity=1)
+    _call(run, "checkout", expected_total=1)
+
+
+def repeat_refused_call(run: ScriptedRun) -> None:
+    """A customer repeats a refused call with the same key."""
+    _open_idle_shop(run)
+    operation = _call(run, "add_to_cart", item="unknown", quantity=1)
+    if operation.ending != "refused":
+        raise NotReached("a refusal")
+    run.cluster.do(run.crowd.devices[0].ask_again(operation))
 
 
 def take_out_too_much_stock(run: ScriptedRun) -> None:
     """The operator lowers an item's stock by more than there is."""
-    run.open_shop()
-    run.crowd.stop()
-    run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
-    operator, item = run.crowd.operator, run.crowd.share.items[0]
-    run.cluster.do(operator.put(item, 10))
-    run.cluster.do(operator.change_stock(item, -11))
+    _open_idle_shop(run)
+    run.cluster.do(run.crowd.operator.change_stock("A", -11))
 
 
 def log_in_before_operator_exists(run: ScriptedRun) -> None:
@@ -434,8 +491,8 @@ def change_members_too_early(run: ScriptedRun) -> None:
     added = run.cluster.topology.member(name)
     run.cluster.run_for(0.3)  # A leader removes nobody until it has heard the others.
     leader = _ready_leader(run)
-    _ask(run, leader, "add_replica", name=added.name, address=added.address)
     _ask(run, leader, "remove_replica", name=former)
+    _ask(run, leader, "add_replica", name=added.name, address=added.address)
 
 
 def leave_leader_with_learner(run: ScriptedRun) -> None:
