@@ -17,8 +17,9 @@ if TYPE_CHECKING:
 ATTENTION_SECONDS: Final = 3.0
 """How long the feed is followed, in the mean, until the bookkeeper leaves."""
 
-LATER: Final = frozenset({"pay_by"})
-"""What an event does not show any more once it is over."""
+VARYING: Final = frozenset({"pay_by", "currency", "decimals", "access_key"})
+"""Fields that may differ between two readings of an event. ``pay_by`` disappears once
+the order is paid or cancelled; the others appear with the upgrade to version 7."""
 
 
 class Bookkeeper(Caller):
@@ -92,7 +93,7 @@ class Bookkeeper(Caller):
         self.place = place
         self._cursors[place] = event["cursor"]
         order = {
-            name: each for name, each in event["order"].items() if name not in LATER
+            name: each for name, each in event["order"].items() if name not in VARYING
         }
         known = self.events.setdefault(place, order)
         self.tally.require(

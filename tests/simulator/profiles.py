@@ -17,6 +17,7 @@ from typing_extensions import override
 from cartnet.simulator.disk import Speed
 from cartnet.simulator.options import Options
 from cartnet.simulator.run import Outcome, Run
+from cartnet.workload.history import Operation
 
 WAIT_SECONDS_MAX = 20.0
 
@@ -71,6 +72,19 @@ class ScriptedRun(Run):
         self.crowd.begin()
         callers = (*self.crowd.devices, self.crowd.operator)
         self.wait("all have logged in", lambda: all(c.session for c in callers))
+
+    def open_idle_shop(self) -> None:
+        """Log all in and stop them; empty the first cart, and stock ten of item A."""
+        self.open_shop()
+        self.crowd.stop()
+        self.wait("customers have stopped", lambda: self.crowd.at_work() is None)
+        self.cluster.do(self.crowd.operator.put("A", 10))
+        self.cluster.do(self.crowd.devices[0].empty_cart())
+
+    def call(self, call: str, **args: object) -> Operation:
+        """Have the first customer make a call under a new key."""
+        device = self.crowd.devices[0]
+        return self.cluster.do(device.do(device.user, call, args, key=device.key()))
 
     def wait(self, situation: str, condition: Callable[[], object]) -> None:
         """Run until ``condition`` is true.

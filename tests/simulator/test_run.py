@@ -20,10 +20,9 @@ from cartnet.simulator.run import RARE, Run
 from cartnet.topology.shop import Terms
 from cartnet.workload.findings import Incorrect, Stuck
 from tests.released import RELEASES, source
-from tests.simulator.mutants.scripts import leave_order_unpaid
 from tests.simulator.processes import said
 from tests.simulator.profiles import DEFAULTS, ScriptedRun
-from tests.simulator.running import SEEDS_MAX, assert_clean, assert_reached
+from tests.simulator.running import assert_clean, assert_reached
 
 UPGRADED = (2, 5, 10)
 """Seeds that draw an upgrade, where there is another release."""
@@ -63,25 +62,6 @@ class Sticking(Run):
         raise Stuck("no leader")
 
 
-def ends_with_unwritten_hold(seed: int) -> bool:
-    """Run a seed that ends with an unpaid order, and expect it to pass.
-
-    :return: whether the tables still lacked the order's hold when all customers were
-        done and all members counted.
-    """
-    held: list[str | None] = []
-
-    def trace(line: str) -> None:
-        if "all members count again" in line:
-            held.append(settling.held(run.cluster))
-
-    options = replace(DEFAULTS, users=1, terms=Terms(payment_seconds=10))
-    run = ScriptedRun(seed, options, leave_order_unpaid, trace)
-    outcome = run.run(0)
-    assert outcome.status == 0, f"seed {seed}: {outcome.told}"
-    return held == [None]
-
-
 class RunTests(SynchronousTestCase):
     """Faults, then peace, then a verdict."""
 
@@ -114,7 +94,25 @@ class RunTests(SynchronousTestCase):
 
     def test_hold_of_the_last_moment(self) -> None:
         """A run waits for the end of a hold that was not yet in the tables."""
-        self.assertTrue(any(map(ends_with_unwritten_hold, range(SEEDS_MAX))))
+        orders = []
+
+        def fill_cart(run: ScriptedRun) -> None:
+            run.open_idle_shop()
+            # The checks read the file of s1r0, and a follower writes its tables late.
+            if run.cluster.leader("s1") == "s1r0":
+                run.cluster.replicas["s1r0"].transfer("s1r1")
+            run.call("add_to_cart", item="A", quantity=1)
+
+        def check_out_last(line: str) -> None:
+            if "customers find out" in line:
+                order = run.call("checkout").answer
+                orders.append((order["status"], settling.held(run.cluster)))
+
+        options = replace(DEFAULTS, users=1, terms=Terms(payment_seconds=10))
+        run = ScriptedRun(1, options, fill_cart, check_out_last)
+
+        self.assertEqual(run.run(0).told, "")
+        self.assertEqual(orders, [("unpaid", None)], "unpaid, and not in the tables")
 
     def test_rare_paths(self) -> None:
         """What tells that a rare path was taken is what the product says there."""

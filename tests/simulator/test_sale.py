@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.topology.shop import Terms
 from tests.simulator.running import assert_reached
 
 
@@ -21,6 +22,7 @@ class SaleTests(SynchronousTestCase):
             users=15,
             think_seconds=0.05,
             sale=20,
+            terms=Terms(payment_seconds=0),
         )
 
         self.assertGreater(tally.checks["W4 a flash sale ends with nothing left"], 0)

@@ -55,7 +55,9 @@ class StepTests(SynchronousTestCase):
         follower.term, follower.vote = leader.term, "s1r1"
         follower.become_leader()
 
-        self.assert_incorrect("R1")
+        with self.assertRaises(Incorrect) as caught:
+            self.check_step("s1r1")
+        self.assertIn("R1", caught.exception.check)
 
     def test_a_leader_that_lacks_an_entry(self) -> None:
         """A later leader without what was committed before its term is seen (R4)."""

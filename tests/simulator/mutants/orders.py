@@ -132,15 +132,10 @@ def _(replace: Replace) -> None:
 
 @mutant("M103", "any token allows everything")
 def _(replace: Replace) -> None:
-    async def confirm(self: Any, session: Any, right: str, deadline: float) -> Any:
-        try:
-            return await former(self, session, right, deadline)
-        except Refused as refused:
-            if refused.code == "forbidden":
-                return "somebody"
-            raise
+    async def require(self: Any, session: Any, right: str, deadline: float) -> Any:
+        return await self.find(session, deadline)
 
-    former = replace(Rights, "confirm", confirm)
+    replace(Rights, "require", require)
 
 
 @mutant("M104", "an order that was cancelled can be marked as shipped")

@@ -19,7 +19,6 @@ from cartnet.errors import Refused
 from cartnet.simulator.faults.disks import WRITES
 from cartnet.simulator.faults.replays import Replays
 from cartnet.simulator.faults.victims import Victims
-from cartnet.workload.history import Operation
 from tests.simulator.profiles import NotReached, ScriptedRun
 
 SHARD = "s1"
@@ -102,21 +101,6 @@ def _cut_at_message(
 
     hooks[cut] = None
     run.wait(f"{source} writes {part!r}", lambda: cut not in hooks)
-
-
-def _open_idle_shop(run: ScriptedRun) -> None:
-    """Log all in and stop them. The first cart is empty, and ten of A are in stock."""
-    run.open_shop()
-    run.crowd.stop()
-    run.wait("customers have stopped", lambda: run.crowd.at_work() is None)
-    run.cluster.do(run.crowd.operator.put("A", 10))
-    run.cluster.do(run.crowd.devices[0].empty_cart())
-
-
-def _call(run: ScriptedRun, call: str, **args: object) -> Operation:
-    """Have the first customer make a call under a new key."""
-    device = run.crowd.devices[0]
-    return run.cluster.do(device.do(device.user, call, args, key=device.key()))
 
 
 def _give_up_calls(run: ScriptedRun) -> None:
@@ -409,7 +393,7 @@ def crash_shard_before_reply(run: ScriptedRun) -> None:
 
 def race_for_usernames(run: ScriptedRun) -> None:
     """Two customers register each of several usernames at the same moment."""
-    _open_idle_shop(run)
+    run.open_idle_shop()
     calls = [
         device.do(
             name,
@@ -426,9 +410,9 @@ def race_for_usernames(run: ScriptedRun) -> None:
 
 def leave_order_unpaid(run: ScriptedRun) -> None:
     """The last thing that any customer does is an order that is never paid."""
-    _open_idle_shop(run)
-    _call(run, "add_to_cart", item="A", quantity=1)
-    if _call(run, "checkout").answer["status"] != "unpaid":
+    run.open_idle_shop()
+    run.call("add_to_cart", item="A", quantity=1)
+    if run.call("checkout").answer["status"] != "unpaid":
         raise NotReached("an unpaid order")
 
 
@@ -447,15 +431,15 @@ def repeat_reports_to_inventory(run: ScriptedRun) -> None:
 
 def check_out_at_wrong_total(run: ScriptedRun) -> None:
     """A customer confirms a total that the cart does not have."""
-    _open_idle_shop(run)
-    _call(run, "add_to_cart", item="A", quantity=1)
-    _call(run, "checkout", expected_total=1)
+    run.open_idle_shop()
+    run.call("add_to_cart", item="A", quantity=1)
+    run.call("checkout", expected_total=1)
 
 
 def repeat_refused_call(run: ScriptedRun) -> None:
     """A customer repeats a refused call with the same key."""
-    _open_idle_shop(run)
-    operation = _call(run, "add_to_cart", item="unknown", quantity=1)
+    run.open_idle_shop()
+    operation = run.call("add_to_cart", item="unknown", quantity=1)
     if operation.ending != "refused":
         raise NotReached("a refusal")
     run.cluster.do(run.crowd.devices[0].ask_again(operation))
@@ -463,7 +447,7 @@ def repeat_refused_call(run: ScriptedRun) -> None:
 
 def take_out_too_much_stock(run: ScriptedRun) -> None:
     """The operator lowers an item's stock by more than there is."""
-    _open_idle_shop(run)
+    run.open_idle_shop()
     run.cluster.do(run.crowd.operator.change_stock("A", -11))
 
 
