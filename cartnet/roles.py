@@ -174,8 +174,8 @@ def process_health(
     shard_check = schedule = None
     if configuration.engine is None:
         clients = group_clients(configuration, seams, "admin", book=book)
-        directory = clients[topology.balancers.name]
-        shard_check = ShardCheck(configuration, directory, seams, logger)
+        witnesses = [clients[topology.balancers.name], clients[topology.inventory.name]]
+        shard_check = ShardCheck(configuration, witnesses, seams, logger)
         reactor.callWhenRunning(shard_check.start)
         reactor.addSystemEventTrigger("before", "shutdown", shard_check.stop)
     hosts_inventory = not plan.processes and {*plan.replicas} & {

@@ -66,9 +66,9 @@ class Contents(msgspec.Struct, frozen=True):
 
 
 def column(table: str, name: str, rows: list[list[Any]]) -> list[Any]:
-    """Return one column's values from rows of ``table``."""
+    """Return one column's values from rows of ``table``; None in rows that predate it."""
     position = [each.name for each in TABLES[table].columns].index(name)
-    return [row[position] for row in rows]
+    return [row[position] if position < len(row) else None for row in rows]
 
 
 def read_group_ids(archive: zipfile.ZipFile) -> dict[str, str | None]:

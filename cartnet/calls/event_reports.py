@@ -51,6 +51,7 @@ class EventReports:
         self._clock = seams.clock
         self._request_timeout = request_timeout
         self._reported = 0
+        self._version = 0
         self._rounds = Rounds(seams.clock, self._report, logger, broken)
 
     def led(self) -> None:
@@ -60,6 +61,9 @@ class EventReports:
 
     def applied(self) -> None:
         """There may be news."""
+        if self._version != self._store.version:
+            # An inventory that has just been upgraded does not know this shard's name.
+            self._version, self._reported = self._store.version, 0
         if self._store.leads and self._store.version >= versions.HANDLED:
             self._rounds.wake()
 
@@ -72,9 +76,9 @@ class EventReports:
         try:
             known, events = await self._timely(self._store.read(_state, stale=True))
             if known is not None and events > self._reported:
-                asked = self._inventory.call(
-                    "place_events", {"group_id": known, "events": events}, resend=True
-                )
+                name = self._store.group.name
+                args = {"group_id": known, "events": events, "shard": name}
+                asked = self._inventory.call("place_events", args, resend=True)
                 await self._timely(asked)
                 self._reported = events
         except Refused:

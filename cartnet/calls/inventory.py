@@ -144,6 +144,7 @@ class InventoryCalls:
                 "take": self._take,
                 "take_back": self._take_back,
                 "place_events": self._place_events,
+                "list_shards": self._list_shards,
                 "list_places": self._list_places,
                 "watch_places": self._watch_places,
                 "list_receivers": self._list_receivers,
@@ -268,8 +269,14 @@ class InventoryCalls:
 
     async def _place_events(self, asked: Asked) -> object:
         await self._register_receivers(asked.deadline)
-        command = PlaceEvents(asked.args.group_id, asked.args.events)
+        args, version = asked.args, self._answering.store.version
+        shard = args.shard if version >= versions.V7 else None
+        command = PlaceEvents(args.group_id, args.events, shard)
         return await self._answering.propose(command, asked.deadline)
+
+    async def _list_shards(self, asked: Asked) -> object:
+        names = await self._answering.read_now(asked, feed.shards_with_orders)
+        return {"shards": names}
 
     async def _watch_places(self, asked: Asked) -> object:
         return Watching(self._places.subscribe)

@@ -1,14 +1,14 @@
 """Detects shards that hold customers' data but are missing from the configuration.
 
-No table lists a shop's shards, so two kinds of evidence are used: the directory, which
-names the shard of every account, and the replica files in this host's data folder,
-which also reveal a shard that has only guests.
+No table lists a shop's shards, so three kinds of evidence are used: the directory names
+the shard of every account, the inventory names every shard that has orders, and this
+host's data folder has the files of its replicas.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import msgspec
@@ -34,7 +34,7 @@ CHECK_SECONDS: Final = 300.0
 """Time between two checks. Each check scans the whole directory."""
 
 RETRY_SECONDS: Final = 1.0
-"""Time until the next check if the directory did not answer."""
+"""Time until the next check if a group did not answer."""
 
 _SHARD_FILE: Final = re.compile(r"(s[1-9][0-9]*)r[0-9]+\.db")
 
@@ -68,19 +68,20 @@ class ShardCheck:
 
     :ivar missing: their names.
 
-    :param directory: a client of the balancers' group, which :meth:`stop` stops.
+    :param witnesses: clients of the balancers' group and of the inventory, which
+        :meth:`stop` stops.
     """
 
     def __init__(
         self,
         configuration: Configuration,
-        directory: Client,
+        witnesses: Sequence[Client],
         seams: Seams,
         logger: Logger,
     ) -> None:
         self.missing: set[str] = set()
         self._configuration = configuration
-        self._directory = directory
+        self._witnesses = witnesses
         self._clock = seams.clock
         self._logger = logger
         self._running: Deferred[None] | None = None
@@ -103,29 +104,31 @@ class ShardCheck:
                 reason=self.reason(),
             )
 
-    async def _ask_directory(self, deadline: float | None = None) -> None:
-        """Update :attr:`missing` from the directory.
+    async def _ask_groups(self, deadline: float | None = None) -> None:
+        """Update :attr:`missing` from the directory and the inventory.
 
-        :raises Refused: the directory did not answer, or runs an older release.
+        :raises Refused: one of them did not answer, or runs an older release.
         """
-        try:
-            answer = await self._directory.call(
-                "list_shards", {}, resend=True, deadline=deadline
-            )
-        except Refused as refused:
-            if refused.code != "bad_request":
-                raise
-            raise Refused(
-                "unavailable", "the balancers are still being upgraded: try again later"
-            ) from None
-        self.note(msgspec.json.decode(answer, type=_ShardNames).shards)
+        for witness in self._witnesses:
+            try:
+                answer = await witness.call(
+                    "list_shards", {}, resend=True, deadline=deadline
+                )
+            except Refused as refused:
+                if refused.code != "bad_request":
+                    raise
+                raise Refused(
+                    "unavailable",
+                    "the cluster is still being upgraded: try again later",
+                ) from None
+            self.note(msgspec.json.decode(answer, type=_ShardNames).shards)
 
     async def require_complete(self, deadline: float) -> None:
-        """Confirm with the directory that the configuration has every shard.
+        """Confirm that the configuration has every shard.
 
         :raises Refused: ``unavailable`` or ``timeout``: it lacks one, or nobody knows.
         """
-        await self._ask_directory(deadline)
+        await self._ask_groups(deadline)
         if self.missing:
             raise MissingShard(min(self.missing)).refusal()
 
@@ -140,13 +143,14 @@ class ShardCheck:
         self._stopped = True
         if self._running is not None:
             self._running.cancel()
-        self._directory.stop()
+        for witness in self._witnesses:
+            witness.stop()
 
     async def _run(self) -> None:
         while True:
             seconds = CHECK_SECONDS
             try:
-                await self._ask_directory()
+                await self._ask_groups()
             except Refused:
                 seconds = RETRY_SECONDS
             if self._stopped:

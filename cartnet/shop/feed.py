@@ -25,6 +25,9 @@ def place(tables: Tables, command: PlaceEvents) -> Nothing:
     """Give the events of a shard that have none yet the next places, in their order."""
     known = tables.get(FinishedOrders, command.group_id)
     known = known or FinishedOrders(command.group_id, 0)
+    if command.shard not in (None, known.shard):
+        known = replace(known, shard=command.shard)
+        tables.put(known)
     count = command.events - known.events
     if count > 0:
         counts = tables.get(OrderCounts, 1) or OrderCounts()
@@ -33,6 +36,12 @@ def place(tables: Tables, command: PlaceEvents) -> Nothing:
         tables.put(replace(known, events=command.events))
         tables.add(Places(last, command.group_id, command.events, count))
     return Nothing()
+
+
+def shards_with_orders(tables: Tables) -> list[str]:
+    """Return the names of the shards that have reported events, where known."""
+    reports = tables.select(FinishedOrders, "TRUE")
+    return sorted({each.shard for each in reports if each.shard is not None})
 
 
 def note(tables: Tables, command: NoteReceiver) -> Nothing:

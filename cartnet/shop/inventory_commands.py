@@ -240,12 +240,16 @@ class TakeBack(Command, frozen=True, tag="take_back"):
 
 
 class PlaceEvents(Command, frozen=True, tag="place_events"):
-    """Give a shard's events their places in the feed, up to a number."""
+    """Give a shard's events their places in the feed, up to a number.
+
+    :ivar shard: its name; since version 7.
+    """
 
     since = versions.HANDLED
 
     group_id: str
     events: int
+    shard: str | None = None
 
 
 class NoteReceiver(Command, frozen=True, tag="note_receiver"):

@@ -438,11 +438,13 @@ class FinishedOrders(msgspec.Struct, frozen=True, gc=False):
     """Through which index a shard's orders are finished, by its own word.
 
     :ivar events: how many events of its orders have their places in the feed.
+    :ivar shard: the shard's name, once it has reported events at version 7.
     """
 
     group_id: str
     finished_index: int
     events: Annotated[int, Since(4)] = 0
+    shard: Annotated[str | None, Since(7)] = None
 
 
 @stored("order_counts", "id", kept=True)

@@ -93,8 +93,7 @@ def _finish(tables: Tables, group_id: str, reported: int) -> int:
         return known.finished_index
     if known is None and reported <= 0:
         return 0
-    events = 0 if known is None else known.events
-    tables.put(FinishedOrders(group_id, reported, events))
+    tables.put(replace(known or FinishedOrders(group_id, 0), finished_index=reported))
     refused = _refused(tables, group_id)
     over = [index for index in refused if index <= reported]
     for index in over:

@@ -11,7 +11,7 @@ from cartnet.tools.failure import ToolError
 class Coverage:
     """Collects the references between groups while a backup is written or read.
 
-    :ivar home_shards: the names of the shards that the directory assigns users to.
+    :ivar home_shards: the names of the shards that have accounts or orders.
     """
 
     def __init__(self) -> None:
@@ -26,6 +26,7 @@ class Coverage:
             self.home_shards.update(column(table, "shard", rows))
         elif table == "finished_orders":
             self._order_shard_ids.update(column(table, "group_id", rows))
+            self.home_shards.update(filter(None, column(table, "shard", rows)))
         elif table == "machine" and rows:
             self._current_id = column(table, "group_id", rows)[0]
 

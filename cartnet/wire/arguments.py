@@ -275,6 +275,7 @@ FORMS: Final[Mapping[str, Any]] = {
     "delivery": Delivery,
     "tracking": Tracking,
     "group_id": GroupId,
+    "shard": GroupName,
     "created_at": Instant,
     **dict.fromkeys(("category", "group", "option"), Label),
     **dict.fromkeys(("note", "internal_note", "reason"), Note),
@@ -526,7 +527,7 @@ TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "creat
 TRUSTED_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
-    **dict.fromkeys(("keep_orders", "preferred_shard"), 7),
+    **dict.fromkeys(("keep_orders", "preferred_shard", "shard"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }
 """Those that an older process need not get, each with the first version that takes it.

@@ -40,7 +40,7 @@ class UnknownShardTests(SynchronousTestCase):
         shard.group_id = "another"
         check = ShardCheck(
             Configuration(topology()),
-            cast("Any", Directory(answer)),
+            [cast("Any", Directory(answer))],
             memory_seams(clock, counting_bytes()),
             Logger(),
         )

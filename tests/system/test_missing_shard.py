@@ -61,17 +61,20 @@ def without_s2(cluster: Cluster, *, files: bool) -> Iterator[None]:
 
 
 @pytest.mark.parametrize(
-    ("guest", "release"),
+    ("guest", "files", "release"),
     [
-        pytest.param(False, None, marks=pytest.mark.standard),
-        (True, None),
-        (False, LATEST),
+        pytest.param(True, False, None, marks=pytest.mark.standard),
+        (False, False, None),
+        (True, True, LATEST),
+        (False, False, LATEST),
     ],
 )
-def test_missing_shard(tmp_path: Path, guest: bool, release: str | None) -> None:
-    """Nothing is lost or misreported meanwhile. The directory reveals a shard with
-    accounts on any host, and its files reveal a shard that has only guests.
+def test_missing_shard(
+    tmp_path: Path, guest: bool, files: bool, release: str | None
+) -> None:
+    """Nothing is lost or misreported meanwhile.
 
+    :param files: whether the shard's files are on this host.
     :param release: the earlier release that stored the shop, if any.
     """
     [port] = free_ports(1)
@@ -89,7 +92,7 @@ def test_missing_shard(tmp_path: Path, guest: bool, release: str | None) -> None
         customer = order_on_s2(cluster, guest=guest)
         receiver = None
         try:
-            with without_s2(cluster, files=guest):
+            with without_s2(cluster, files=files):
                 receiver = Receiver(port)
                 check_refusals(cluster, customer, guest=guest)
                 assert receiver.taken == []
