@@ -86,21 +86,17 @@ def _deliveries(
 
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     shards = {shard.name: clients[shard.name] for shard in topology.shards}
-    orders = OrderFeed(
-        clients[topology.inventory.name],
-        ShardIds(shards, shard_check),
-        seams.clock,
-        timeout,
-    )
+    inventory, ids = clients[topology.inventory.name], ShardIds(shards, shard_check)
+    feed = OrderFeed(inventory, ids, seams.clock, timeout)
+    mail_feed = OrderFeed(inventory, ids, seams.clock, timeout, with_access_keys=True)
     found = receivers(configuration, reactor, seams, logger)
     begin = partial(
         Delivery,
         store=store,
-        orders=orders,
         seams=seams,
         request_timeout=timeout,
         logger=logger,
         broken=broken,
         given_up=warning(configuration, reactor, seams, logger),
     )
-    return Deliveries(found, orders, begin)
+    return Deliveries(found, feed, mail_feed, begin)

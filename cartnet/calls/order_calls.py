@@ -15,7 +15,8 @@ from cartnet.shop import finding, orders
 from cartnet.shop.answers import Order, ReturnBegun
 from cartnet.shop.fulfilment import UNKNOWN
 from cartnet.shop.group import group_id
-from cartnet.shop.order_views import for_customer
+from cartnet.shop.leaving import GUEST
+from cartnet.shop.order_views import for_customer, for_staff
 from cartnet.wire.definitions import writes_via
 
 if TYPE_CHECKING:
@@ -76,7 +77,7 @@ class OrderCalls:
             found = orders.find(tables, customer, order)
             if found is None:
                 raise Refused("not_found", "There is no such order of yours.")
-            return found if customer is None else for_customer(found)
+            return for_staff(found) if customer is None else for_customer(found)
 
         return await self.answering.shown(asked, query)
 
@@ -85,9 +86,10 @@ class OrderCalls:
         found = await self.answering.read_now(
             asked, lambda tables: orders.find(tables, None, asked.args.order)
         )
-        if found is None or not hmac.compare_digest(
-            found.access_key or "", asked.args.access_key
-        ):
+        # An older process on PostgreSQL leaves the key when it deletes an account.
+        if found is None or found.user == GUEST:
+            UNKNOWN.raise_()
+        if not hmac.compare_digest(found.access_key or "", asked.args.access_key):
             UNKNOWN.raise_()
         return for_customer(found)
 
@@ -100,7 +102,7 @@ class OrderCalls:
                 " that is done",
             )
         order = await self._change(asked)
-        return order if asked.args.by else for_customer(order)
+        return for_staff(order) if asked.args.by else for_customer(order)
 
     async def _change(self, asked: Asked) -> Order:
         """Do something to an order; once its stock is back, if it is to go back."""
@@ -132,9 +134,10 @@ class OrderCalls:
 
         def query(tables: Tables) -> Orders:
             try:
-                return finding.find(tables, wanted)
+                page = finding.find(tables, wanted)
             except ValueError:
                 raise Refused("not_found", "There is no such page of orders.") from None
+            return replace(page, orders=tuple(map(for_staff, page.orders)))
 
         return await self.answering.read_now(asked, query)
 
@@ -146,7 +149,8 @@ class OrderCalls:
             if group_id(tables) != args.group_id:
                 UNKNOWN.raise_()
             found = orders.events(tables, args.after, args.through)
-            return {"orders": orders.fitting(found)}
+            shown = found if args.with_access_keys else map(for_staff, found)
+            return {"orders": orders.fitting(shown)}
 
         return await self.answering.read(asked, query)
 

@@ -49,6 +49,7 @@ class OrderFeed:
 
     :param ids: finds a shard by its random id.
     :param request_timeout: seconds within which a read is answered.
+    :param with_access_keys: whether orders have their private links, for mails.
     """
 
     def __init__(
@@ -57,7 +58,10 @@ class OrderFeed:
         ids: ShardIds,
         clock: IReactorTime,
         request_timeout: float,
+        *,
+        with_access_keys: bool = False,
     ) -> None:
+        self._options = {"with_access_keys": True} if with_access_keys else {}
         self._inventory = inventory
         self._clock = clock
         self._request_timeout = request_timeout
@@ -108,6 +112,7 @@ class OrderFeed:
         """Read a shard's events, between which it has no others, all at once."""
         group_id, after, through = parts[0].group_id, parts[0].after, parts[-1].through
         shard = await self._ids.find(group_id, deadline)
+        args = {"group_id": group_id, "after": after, "through": through}
         # Events never change, so that any replica will do which has them by now.
         for stale in (True, False):
             if shard is None:
@@ -115,7 +120,7 @@ class OrderFeed:
             try:
                 answer = await shard.call(
                     "list_events",
-                    {"group_id": group_id, "after": after, "through": through},
+                    {**args, **self._options},
                     stale=stale,
                     resend=True,
                     deadline=deadline,

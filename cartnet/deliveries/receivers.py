@@ -81,23 +81,31 @@ class Deliveries:
     def __init__(
         self,
         receivers: list[Receiver | MailReceiver],
-        orders: OrderFeed,
-        begin: Callable[[Receiver | MailReceiver], Delivery],
+        feed: OrderFeed,
+        mail_feed: OrderFeed,
+        begin: Callable[..., Delivery],
     ) -> None:
-        """:param begin: begins a receiver's delivery out of ``orders``."""
+        """
+        :param mail_feed: like ``feed``, but with the orders' private links.
+        :param begin: takes a receiver and a feed as ``orders``, and begins delivery.
+        """
         self._receivers = receivers
-        self._orders = orders
+        self._feed = feed
+        self._mail_feed = mail_feed
         self._begin = begin
         self._deliveries: list[Delivery] = []
 
     def led(self) -> None:
         """Begin."""
         assert not self._deliveries, "a leader is deposed before it leads again"
-        self._deliveries = [self._begin(receiver) for receiver in self._receivers]
+        for receiver in self._receivers:
+            feed = self._mail_feed if isinstance(receiver, MailReceiver) else self._feed
+            self._deliveries.append(self._begin(receiver, orders=feed))
 
     def deposed(self) -> None:
         """Leave it to the next leader."""
         deliveries, self._deliveries = self._deliveries, []
         for delivery in deliveries:
             delivery.stop()
-        self._orders.stop()
+        self._feed.stop()
+        self._mail_feed.stop()

@@ -218,7 +218,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar currency: the ISO 4217 code of its amounts, if the shop had one.
     :ivar decimals: of its amounts. Null while the shop is being upgraded to release
         0.6.0; the shop's currency and decimals apply then.
-    :ivar access_key: the secret of its private link, for ``view_order``.
+    :ivar access_key: the secret of its private link, for ``view_order``. Only its
+        customer gets it.
     """
 
     id: str

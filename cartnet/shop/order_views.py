@@ -1,7 +1,7 @@
 """The parts of an order that each audience may see.
 
-Staff with the ``orders`` right see all of it. Every other answer passes through one of
-these functions.
+Every answer passes through one of these functions. Only the mail sender reads whole
+orders.
 """
 
 from __future__ import annotations
@@ -24,8 +24,13 @@ def for_customer(order: Order) -> Order:
     return replace(order, changes=tuple(changes))
 
 
+def for_staff(order: Order) -> Order:
+    """Remove the private link, which would outlast the rights of whoever read it."""
+    return replace(order, access_key=None)
+
+
 def for_payments(order: Order) -> Order:
-    """Remove everything that identifies the customer, including free text.
+    """Remove from the staff's view whatever identifies the customer, and free text.
 
     Payment references stay, because the payment provider chose them.
     """
@@ -43,6 +48,5 @@ def for_payments(order: Order) -> Order:
         user=None,
         contact=None,
         tracking=None,
-        access_key=None,
         changes=tuple(changes),
     )

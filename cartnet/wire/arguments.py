@@ -452,6 +452,7 @@ class ListEvents(Arguments, frozen=True):
     group_id: GroupId
     after: Index
     through: Index
+    with_access_keys: Flag = False
 
 
 class TakeCopy(Arguments, frozen=True):
@@ -527,7 +528,7 @@ TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "creat
 TRUSTED_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
-    **dict.fromkeys(("keep_orders", "preferred_shard", "shard"), 7),
+    **dict.fromkeys(("keep_orders", "preferred_shard", "shard", "with_access_keys"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }
 """Those that an older process need not get, each with the first version that takes it.

@@ -156,6 +156,8 @@ class InternalNoteTests(MarketCase):
             ask("list_order_events", self.operator),
         ):
             self.assertIn("Difficult", json.dumps(seen))
+            # The private link would still work after their rights are removed.
+            self.assertNotIn(placed["access_key"], json.dumps(seen))
 
     def test_key_covers_it(self):
         order = self.market.order(self.ann)["id"]
