@@ -24,9 +24,10 @@ def record(tables: Tables, command: RecordCurrency) -> None:
     code, decimals = command.code, command.decimals
     known = tables.get(RecordedCurrency, 1)
     if known is None:
-        tables.put(RecordedCurrency(1, code, decimals, code, decimals))
-    else:
-        tables.put(replace(known, code=code, decimals=decimals))
+        known = RecordedCurrency(1, code, decimals, code, decimals)
+    elif known.first_code is None and known.first_decimals == decimals:
+        known = replace(known, first_code=code)
+    tables.put(replace(known, code=code, decimals=decimals))
 
 
 def latest(tables: Tables) -> Currency | None:
@@ -37,7 +38,7 @@ def latest(tables: Tables) -> Currency | None:
 
 def of_order(tables: Tables, order: Order) -> tuple[str | None, int | None]:
     """Return the code and decimals of an order's amounts, as far as they are known."""
-    if order.decimals is not None:
-        return order.currency, order.decimals
-    known = tables.get(RecordedCurrency, 1)
-    return (None, None) if known is None else (known.first_code, known.first_decimals)
+    known = None if order.currency else tables.get(RecordedCurrency, 1)
+    if known is not None and order.decimals in (None, known.first_decimals):
+        return known.first_code, known.first_decimals
+    return order.currency, order.decimals

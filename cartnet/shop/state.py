@@ -44,7 +44,8 @@ class RecordedCurrency(msgspec.Struct, frozen=True, gc=False):
 
     :ivar code: the latest ISO 4217 code, or null; ``decimals`` belongs to it.
     :ivar first_code: the first one recorded; with ``first_decimals`` it applies to
-        orders from before version 7, which have none of their own.
+        orders that have none of their own: those from before version 7, and those from
+        before the owner named a currency.
     """
 
     id: int

@@ -119,6 +119,19 @@ def test_an_order_is_shown_in_its_own_currency(visits, shop):
     expect(page.locator("#order-total")).to_have_text(re.compile(r"CHF\s5\.00"))
 
 
+def test_page_works_until_the_decimals_are_known(visits):
+    visits.tolerate("503")
+    page = visits.page()
+    page.route("**/api/v1/shop", lambda route: route.fulfill(status=503))
+    page.goto("/")
+    expect(page.locator("#view")).to_contain_text("Item B")
+    expect(page.locator("#view")).not_to_contain_text("RWF")
+
+    page.unroute("**/api/v1/shop")
+
+    expect(page.locator("#view")).to_contain_text(re.compile(r"RWF\s250"))
+
+
 def test_setup_card_completes_a_bank_transfer(chromium, tmp_path):
     """The shop has an IBAN, but never asks anybody to pay."""
     extra = "[shop]\npayment_text = My own IBAN\n"

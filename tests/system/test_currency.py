@@ -69,6 +69,16 @@ def test_orders_keep_their_currency(cluster):
     assert currency_of(cluster, buy(cluster, "cyd")) == ("JPY", 0)
 
 
+def test_orders_get_the_first_currency_that_is_named(cluster):
+    cluster.start_all()
+    order = buy(cluster, "ada")
+
+    start(cluster, "CHF")
+
+    eventually(lambda: currency_of(cluster, order) == ("CHF", 2), "it is in CHF")
+    assert "warning" not in cluster.out("all")
+
+
 @pytest.mark.parametrize(
     ("old", "decimals", "price"), [(True, 2, "2.50"), (False, 0, "250")]
 )

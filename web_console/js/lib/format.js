@@ -13,18 +13,29 @@ const hourMinute = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute:
 // The page comes with how the shop writes its prices.
 const { currency = null, decimals: given } = document.documentElement.dataset;
 
-/** How many digits of a price stand behind the point. */
+/** How many digits of a price stand behind the point; null if the shop cannot say just now. */
 export const decimals = given === undefined ? await askForDecimals() : Number(given);
 
 /** For a few currencies, the decimals depend on the shop's data and are not in the page. */
 async function askForDecimals() {
-  for (;;) {
-    try {
-      return (await api("GET", "/shop")).decimals;
-    } catch {
-      await pause(RETRY_MS);
-    }
+  const answer = await tryForDecimals();
+  // The rest of the page must work while the inventory is down: its cluster view above all.
+  if (answer === null) reloadOnceKnown();
+  return answer;
+}
+
+async function tryForDecimals() {
+  try {
+    return (await api("GET", "/shop")).decimals;
+  } catch {
+    return null;
   }
+}
+
+async function reloadOnceKnown() {
+  do await pause(RETRY_MS);
+  while ((await tryForDecimals()) === null);
+  location.reload();
 }
 
 const signs = new Map([[null, ""]]);
@@ -45,8 +56,8 @@ function signOf(code) {
  * @param order if the amount is an order's, which keeps the currency that it was placed in
  */
 export function money(amount, order = {}) {
-  if (amount === null || amount === undefined) return "–";
   const [code, digits] = order.decimals === undefined ? [currency, decimals] : [order.currency ?? null, order.decimals];
+  if (amount === null || amount === undefined || digits === null) return "–";
   return `${amount < 0 ? "−" : ""}${signOf(code)}${number(Math.abs(amount), digits, true)}`;
 }
 
