@@ -174,6 +174,15 @@ class ScheduleTests(SynchronousTestCase):
 
         self.assertEqual(len(self.files()), 2)
 
+    def test_lagging_file_server(self) -> None:
+        """An old modification time does not make a new backup look due."""
+        new = self.write_dated(-60)
+        os.utime(new, (0, self.seams.wall() - 2 * DAY))
+
+        self.task.led()
+
+        self.assertEqual(self.files(), [new])
+
     def test_lost_data(self) -> None:
         """Backups of an empty shop never displace those of the real one, even if only
         one group lost its data."""

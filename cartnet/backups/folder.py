@@ -28,8 +28,8 @@ _NAME: Final = "cartnet-%Y%m%d-%H%M%S.backup"
 class BackupFile:
     """A file that has the name of a scheduled backup.
 
-    :ivar made_at: the earlier of the date in its name and its modification time, in
-        Unix seconds. Copying a file therefore does not make it look newer.
+    :ivar made_at: the date in its name, in Unix seconds. Its modification time comes
+        from the file server's clock, and changes when the file is copied.
     :ivar group_ids: the id of each group in it; None if the file cannot be read.
     """
 
@@ -111,7 +111,7 @@ class BackupFolder:
             except (ValueError, FileNotFoundError):
                 continue  # Somebody else's file, or another host has just deleted it.
             key = path, stat.st_mtime, stat.st_size
-            made_at = min(named.timestamp(), stat.st_mtime)
+            made_at = named.timestamp()
             files[key] = self._known.get(key) or BackupFile(path, made_at, _ids(path))
         # An unreadable file is tried again, since its permissions may be corrected.
         self._known = {key: each for key, each in files.items() if each.group_ids}

@@ -66,7 +66,7 @@ class Contents(msgspec.Struct, frozen=True):
 
 
 def column(table: str, name: str, rows: list[list[Any]]) -> list[Any]:
-    """Return one column's values from rows of ``table``; None in rows that predate it."""
+    """Return one column's values from rows of ``table``; None in older rows."""
     position = [each.name for each in TABLES[table].columns].index(name)
     return [row[position] if position < len(row) else None for row in rows]
 
