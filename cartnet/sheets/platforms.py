@@ -183,4 +183,6 @@ def recognise(names: Set[str], roles: Set[str]) -> Platform:
         if any(names >= set(each.split("|")) for each in platform.signatures):
             return platform
     # WooCommerce translates its column names, so only their roles identify it.
-    return WOOCOMMERCE if roles >= {"id", "type", "published", "price"} else PRICE_LIST
+    has_ids = "id" in roles or roles >= {"sku", "parent"}
+    is_woocommerce = has_ids and roles >= {"type", "published", "price"}
+    return WOOCOMMERCE if is_woocommerce else PRICE_LIST

@@ -47,6 +47,15 @@ ID,Type,SKU,Name,Published,Visibility in catalog,Regular price,Parent
 
 # For each file: the platform, the text, the items for sale and the hidden items.
 EXPORTS = {
+    "WooCommerce without ids": (
+        "WooCommerce",
+        "Type,SKU,Name,Published,Regular price,Parent\n"
+        "variable,pen,Pen,0,,\n"
+        "variation,pen-f,Pen - F,1,30,pen\n"
+        "simple,ink,Ink,1,8,\n",
+        {"ink": 800},
+        {"pen-f": 3000},
+    ),
     "Magento 2": (
         "Magento",
         MAGENTO,
