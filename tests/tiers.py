@@ -6,9 +6,9 @@ Each tier includes the ones before it:
 - ``standard``: adds a sample of every slow folder. This is the default.
 - ``full``: every test.
 
-A test belongs to the tier that its closest marker names. Without a marker it is ``full``
-in a slow folder, and ``quick`` elsewhere. Tests that the command line names by path run
-whatever their tier, unless ``--tier`` is given too.
+A test belongs to the tier that its closest marker names. Without a marker it is
+``full`` in a slow folder, and ``quick`` elsewhere. Tests that the command line names by
+path run whatever their tier, unless ``--tier`` is given too.
 """
 
 from __future__ import annotations

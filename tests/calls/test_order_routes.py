@@ -75,6 +75,7 @@ class StaffTests(MarketCase):
             self.assertEqual(self.market.stock(), 100)
 
         mine = self.market.ask("get_order", self.ann, order=order)
+        del mine["access_key"]
         self.assertEqual(mine, answer)
 
     def test_shoppers(self) -> None:
