@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Literal, cast
 
 from cartnet.limits import WEBHOOK_SECRET_BYTES_MIN
+from cartnet.topology.address import is_loopback
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -108,6 +109,8 @@ def mail_of(section: Section) -> Mail | None:
     user, password = section.text("user", "-"), section.secret("password")
     if (user == "-") != (password is None):
         section.refuse("password", "expected with user, and not without it")
+    if password is not None and tls == "none" and not is_loopback(server):
+        section.warn("password", "it is sent unencrypted, because tls = none")
     return Mail(
         server,
         section.whole("port", _PORTS[tls], 1, 65_535),

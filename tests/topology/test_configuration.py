@@ -187,6 +187,13 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
         self.assertEqual([g.name for g in both.groups], [g.name for g in own.groups])
         self.assertEqual(both.names, own.balancers.names)
 
+    def test_unencrypted_mail_password(self) -> None:
+        """It gets a warning unless it stays on this machine."""
+        rest = "from = shop@example\ntls = none\nuser = shop\npassword = hunter2\n"
+        for server, count in (("mail.example", 1), ("127.0.0.1", 0)):
+            parsed = parse(f"{GROUPS}[mail]\nserver = {server}\n{rest}", "x.ini")
+            self.assertEqual(len(parsed.warnings), count)
+
     def test_mailed_links(self) -> None:
         """Links to new passwords are mailed by a shop with mail and an address."""
         mail = "[mail]\nserver = mail.example\nfrom = shop@example\n"
