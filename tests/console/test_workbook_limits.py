@@ -74,7 +74,9 @@ def test_console_answers_400(case: str, shopping: Shopping) -> None:
     assert answer.refusal == (400, "bad_request")
     assert reason in answer.json["error"]["message"]
     peak = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
-    assert peak <= max(peak_before, WORKBOOK_MEMORY_BYTES_MAX // 1024)
+    # A child's peak starts at that of the process from which it was forked.
+    inherited = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    assert peak <= max(peak_before, inherited, WORKBOOK_MEMORY_BYTES_MAX // 1024)
 
 
 @linux_only

@@ -89,7 +89,7 @@ class UpgradingTests(SynchronousTestCase):
         self.assertEqual(
             self.said(),
             [
-                "the group speaks version 2; for version 6 it waits for"
+                "the group speaks version 2; for version 7 it waits for"
                 " b (speaks version 2), c (not connected)"
             ],
         )
@@ -103,7 +103,7 @@ class UpgradingTests(SynchronousTestCase):
             self.upgrading.tick()
 
         ((entry, _),) = self.leader.proposed
-        self.assertEqual(entry, b'{"upgrade":6}')
+        self.assertEqual(entry, b'{"upgrade":7}')
 
     def test_a_refused_entry(self) -> None:
         """It is proposed again as long as the group does not speak the version."""
@@ -119,7 +119,7 @@ class UpgradingTests(SynchronousTestCase):
         self.upgrading.tick()
 
         self.assertEqual(len(self.leader.proposed), 2)
-        self.assertEqual(self.said()[-1], "the group speaks version 6 now")
+        self.assertEqual(self.said()[-1], "the group speaks version 7 now")
         self.assertEqual((self.upgrading.awaited, self.failures), ({}, []))
 
     def test_others_wait(self) -> None:
@@ -133,7 +133,7 @@ class UpgradingTests(SynchronousTestCase):
         """A member of the older release may until the entry is on its way."""
         older = self.meet("b", OLD)
         self.assertIsNone(self.upgrading.too_old(older))
-        self.leader.log.append(Entry(1, 1, Raw(b'{"upgrade":6}')))
+        self.leader.log.append(Entry(1, 1, Raw(b'{"upgrade":7}')))
         self.assertIsNotNone(self.upgrading.too_old(older))
         self.leader.log.truncate_after(0)
         self.assertIsNone(self.upgrading.too_old(older))
@@ -143,5 +143,5 @@ class UpgradingTests(SynchronousTestCase):
         self.upgrading.tick()
 
         reason = self.upgrading.too_old(older)
-        self.assertIn("group s1 speaks version 6, the release of b only 2", str(reason))
+        self.assertIn("group s1 speaks version 7, the release of b only 2", str(reason))
         self.assertIsNone(self.upgrading.too_old(self.meet("b", NEW)))

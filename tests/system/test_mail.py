@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 import shutil
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -199,3 +200,21 @@ def test_webhook(tmp_path: Path, engine: str, webhook: Webhook) -> None:
         shown += cluster.logs() + cluster.tool("config").stdout
         assert "hunter2" not in shown
         assert basic not in shown
+
+
+def test_link_in_the_mail_opens_the_order(
+    tmp_path: Path, engine: str, smtp: SmtpServer
+) -> None:
+    extra = mail_section(smtp.port) + "[shop]\nurl = https://shop.test\n"
+    groups = {"lb": 1} if engine else SMALL
+    with running(tmp_path / "shop", groups, engine=engine, extra=extra) as cluster:
+        cluster.start_all()
+        [order] = place_orders(cluster, BOB)
+        [mail] = eventually(lambda: smtp.received, "the mail arrives")
+
+        link = re.search(r"/#/orders/(\S+)\?key=(\S+)", mail.message.get_content())
+        with Customer("nobody", cluster.balancers) as stranger:
+            found = stranger.call(
+                "view_order", {"order": link[1], "access_key": link[2]}
+            )
+        assert found["id"] == order

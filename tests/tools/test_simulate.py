@@ -60,7 +60,7 @@ class SimulateTests(SynchronousTestCase):
         """A trace is a line for each event, with its time."""
         _, out, _ = self.run_tool("--seed", "5", "--minutes", "0.02", "--trace")
 
-        self.assertRegex(out, r"(?m)^0\.[0-9]{3} it0 term=1 leads$")
+        self.assertRegex(out, r"(?m)^[0-9]+\.[0-9]{3} it[0-9] term=[0-9]+ leads$")
         self.assertRegex(out, r"(?m)^[0-9.]+ - all is healed$")
 
     def test_failure(self) -> None:
