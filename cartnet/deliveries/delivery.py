@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
 from msgspec.structs import astuple
@@ -161,7 +162,14 @@ class Delivery:
                 await pause(self._clock, max(asked, backoff.next()))
             else:
                 place = int(event.cursor.rpartition("-")[2])
-                return await self._note(state.Receiver(found.name, place))
+                return await self._note_delivery(state.Receiver(found.name, place))
+
+    async def _note_delivery(self, progress: state.Receiver) -> state.Receiver:
+        """Repeat the note until it is logged; otherwise the event is sent again."""
+        while True:
+            with suppress(Refused):
+                return await self._note(progress)
+            await pause(self._clock, FEED_RETRY_SECONDS)
 
     async def _send(self, event: Event) -> None:
         try:

@@ -53,7 +53,7 @@ class Mailer:
         if address == self._settings.owner:
             return _mailbox(address)
         try:
-            return encode_address(address, stored=True)
+            return encode_address(address)
         except ValueError as error:
             why = f"the address cannot be used: {error}"
             raise MailRejected(why, permanent=True) from None

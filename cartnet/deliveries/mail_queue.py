@@ -59,6 +59,9 @@ GIVE_UP_SECONDS: Final = 5 * 24 * 3600
 
 FAILED_KEPT_SECONDS: Final = 30 * 24 * 3600
 
+UNRECORDED_SECONDS_MAX: Final = 15 * 60
+"""How long a deferred mail may hold up the others while the log cannot record it."""
+
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
 
@@ -91,6 +94,8 @@ class MailQueue:
         self._tasks: list[Deferred[Any]] = []
         # The places of the mails that are being sent, until their outcome is recorded.
         self._busy: set[int] = set()
+        # During an upgrade: the current mail's cursor, and when it was first tried.
+        self._unrecorded = "", 0.0
         self._start(self._retry_forever()).addErrback(failed)
 
     def stop(self) -> None:
@@ -148,7 +153,10 @@ class MailQueue:
     async def _send_unrecorded(self, cursor: str, order: Order) -> None:
         """Send a mail during an upgrade, while the log cannot record mails yet."""
         error = await self._attempt(cursor, order)
-        if isinstance(error, MailRejected) and error.permanent:
+        if self._unrecorded[0] != cursor:
+            self._unrecorded = cursor, self._clock.seconds()
+        is_late = self._clock.seconds() - self._unrecorded[1] >= UNRECORDED_SECONDS_MAX
+        if isinstance(error, MailRejected) and (error.permanent or is_late):
             self._warn(order.number or order.id, "has failed", str(error))
         elif error is not None:
             raise Undelivered(str(error))
@@ -243,8 +251,10 @@ class MailQueue:
     ) -> None:
         now, why = self._store.now(), str(error)
         waited = now - mail.first_tried_at
-        permanent = isinstance(error, MailRejected) and error.permanent
-        failed = permanent or waited >= GIVE_UP_SECONDS
+        # No mail fails because the server is away, however long that lasts.
+        failed = isinstance(error, MailRejected) and (
+            error.permanent or waited >= GIVE_UP_SECONDS
+        )
         delay = min(max(waited, RETRY_SECONDS_MIN), RETRY_SECONDS_MAX)
         if failed or why != mail.why:
             outcome = "has failed" if failed else "is deferred"

@@ -129,7 +129,7 @@ class _Connection(Protocol):
         texts = []
         for count, line in enumerate(lines, 1):
             parsed = _REPLY_LINE.fullmatch(line.decode(errors="replace").rstrip("\r"))
-            if parsed is None:
+            if parsed is None or line[:3] != lines[0][:3]:
                 raise Undelivered(f"the answer to {step} is not SMTP")
             texts.append(parsed[3] or "")
             if parsed[2] != "-":

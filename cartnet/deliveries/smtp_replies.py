@@ -9,7 +9,6 @@ from typing import Final, NamedTuple
 from cartnet.deliveries.errors import MailRejected
 
 _STATUS: Final = re.compile(r"[245]\.\d{1,3}\.\d{1,3}(?!\S)")
-_ADDRESS: Final = re.compile(r"\S*@\S*")
 
 
 @dataclass(frozen=True)
@@ -41,13 +40,18 @@ class _Cause(NamedTuple):
 
 
 _CAUSES: Final = (
-    _Cause(r"^... .\.1\.[78]\b|sender address", "the sender is rejected", True),
+    _Cause(
+        r"^... .\.1\.[78]\b|sender (address|verify|rejected)",
+        "the sender is rejected",
+        True,
+    ),
+    _Cause(r"relaying denied|rcpthosts", "relaying is denied", True),
     _Cause(r"^... 5\.(1\.(1|2|3|6|10)|2\.1)\b", "the address is unknown", False),
     _Cause(r"^53[045]|authenticat", "authentication is required", True),
     _Cause(r"\brelay", "relaying is denied", True),
-    _Cause(r"^... .\.(2\.3|3\.4)\b", "the message is too large", False),
+    _Cause(r"^... .\.(2\.3|3\.4)\b|message size", "the message is too large", False),
     _Cause(
-        r"^[45]52|^... .\.(2\.2|4\.5)\b|quota|limit|throttl",
+        r"^[45]52|^... .\.(2\.2|4\.5)\b|quota|mailbox (is )?full|limit|throttl",
         "a quota is exceeded",
         True,
     ),
@@ -61,7 +65,7 @@ def rejection(reply: Reply, step: str) -> MailRejected:
     A 4xx reply is temporary. A 5xx reply is permanent unless its cause is curable. The
     server's own words are not repeated, because they often contain the address.
     """
-    text = _ADDRESS.sub("", " ".join(reply.lines))
+    text = " ".join(word for word in " ".join(reply.lines).split() if "@" not in word)
     searched = f"{reply.codes} : {text}".lower()
     why = f"the server answers {step} with {reply.codes}"
     permanent = reply.code >= 500

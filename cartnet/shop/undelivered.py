@@ -36,9 +36,13 @@ def forget(tables: Tables, command: ForgetMail) -> Nothing:
 
 
 def retry(tables: Tables, command: RetryMail) -> Nothing:
-    """Make undelivered mails due at once, including those that have failed."""
+    """Make undelivered mails due at once.
+
+    A failed mail may be out of date, so it is retried only if its order is named.
+    """
     for mail in of_order(tables, command.order):
-        tables.put(replace(mail, due_at=0, failed=0))
+        if command.order is not None or not mail.failed:
+            tables.put(replace(mail, due_at=0, failed=0))
     return Nothing()
 
 

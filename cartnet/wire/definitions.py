@@ -519,7 +519,7 @@ ORDERS: Final = by_name(
         "retry_mail",
         arguments.MailOfOrder,
         "staff",
-        "Try undelivered mails again now",
+        "Try undelivered mails again now; failed ones only with `order`",
         answers.UndeliveredMails,
         http="POST /mail/retry",
         via="inventory",

@@ -25,13 +25,11 @@ _LABEL: Final = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)")
 """Host names in private networks often have underscores."""
 
 
-def encode_address(address: str, *, stored: bool = False) -> str:
+def encode_address(address: str) -> str:
     """Return an address as SMTP carries it, with the domain encoded by IDNA 2008.
 
     The local part is left as it is. If it is not ASCII, the server needs SMTPUTF8.
 
-    :param stored: also accept domains with symbols, which only IDNA 2003 allows and
-        which earlier releases accepted and mailed.
     :raises ValueError: the address is invalid. The message does not repeat it.
     """
     local, _, domain = address.rpartition("@")
@@ -41,7 +39,7 @@ def encode_address(address: str, *, stored: bool = False) -> str:
         or _ENCODED_WORD.search(local)
     ):
         raise ValueError("the part before the @ is not valid")
-    encoded = f"{local}@{_encode_domain(domain, stored)}"
+    encoded = f"{local}@{_encode_domain(domain)}"
     if (
         len(local.encode()) > LOCAL_PART_BYTES_MAX
         or len(encoded.encode()) > ADDRESS_BYTES_MAX
@@ -59,15 +57,12 @@ def is_address(text: str) -> bool:
     return True
 
 
-def _encode_domain(domain: str, stored: bool) -> str:
+def _encode_domain(domain: str) -> str:
     try:
         if not domain.isascii():
             # Folds case and width as browsers do, but keeps ß and ς.
             domain = idna.uts46_remap(domain, std3_rules=False)
-        labels = [
-            _encode_label(label, stored)
-            for label in domain.removesuffix(".").split(".")
-        ]
+        labels = [_encode_label(label) for label in domain.removesuffix(".").split(".")]
     except ValueError:
         labels = []
     if not labels or not all(_LABEL.fullmatch(label) for label in labels):
@@ -75,9 +70,6 @@ def _encode_domain(domain: str, stored: bool) -> str:
     return ".".join(labels)
 
 
-def _encode_label(label: str, stored: bool) -> str:
-    if label.isascii():
-        return label
-    if stored:
-        return f"xn--{label.encode('punycode').decode()}"
-    return idna.alabel(label).decode()
+def _encode_label(label: str) -> str:
+    # Not idna.alabel, which refuses symbols: such domains exist, and are stored here.
+    return label if label.isascii() else f"xn--{label.encode('punycode').decode()}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, fail
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import versions
@@ -20,10 +20,12 @@ from cartnet.deliveries.mail_queue import (
     PATIENCE_SECONDS,
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
+    UNRECORDED_SECONDS_MAX,
 )
 from cartnet.deliveries.messages import Message, to_shopper
+from cartnet.errors import Refused
 from cartnet.shop.answers import Order
-from cartnet.shop.inventory_commands import KeepReceivers
+from cartnet.shop.inventory_commands import KeepReceivers, NoteReceiver
 from cartnet.topology.receivers import CUSTOMERS
 from cartnet.topology.shop import Shop
 from tests.calls.market import TIMEOUT, Market
@@ -313,3 +315,43 @@ class MailQueueTests(SynchronousTestCase):
         self.market.run(5)
 
         self.assertEqual(self.state("waiting", "deferred"), (0, 1))
+
+    def test_an_upgrade_that_takes_long(self) -> None:
+        """One full mailbox does not stop everybody's mail meanwhile."""
+        self.market.groups["it"].version = versions.V7 - 1
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.order(BOB)
+        self.jump(UNRECORDED_SECONDS_MAX)
+        self.assertEqual(self.sent(), [BOB])
+
+    def test_retry_of_all_leaves_failed_mails(self) -> None:
+        self.mailer.outcomes[ANN] = UNKNOWN
+        self.order(ANN)
+        self.mailer.outcomes.clear()
+        self.ask("retry_mail")
+        self.market.run(3)
+        self.assertEqual(self.sent(), [])
+
+    def test_no_mail_expires_while_the_server_is_away(self) -> None:
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.mailer.outcomes[ANN] = Undelivered("no connection")
+        self.jump(GIVE_UP_SECONDS + RETRY_SECONDS_MAX)
+        self.mailer.outcomes.clear()
+        self.jump(RETRY_SECONDS_MAX)
+        self.assertEqual(self.sent(), [ANN])
+
+    def test_refused_note_doubles_no_mail(self) -> None:
+        store = self.market.groups["it"].members["it0"]
+        propose, refusals = store.propose, [Refused("overloaded", "not now")]
+
+        def refuse_once(command: Any) -> Any:
+            if isinstance(command, NoteReceiver) and refusals:
+                return fail(refusals.pop())
+            return propose(command)
+
+        self.patch(store, "propose", refuse_once)
+        self.order(ANN)
+        self.market.run(5)
+        self.assertEqual((self.sent(), refusals), ([ANN], []))

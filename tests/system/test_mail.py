@@ -84,7 +84,8 @@ def deliver_both(cluster: Cluster, smtp: SmtpServer, expected: dict[str, str]) -
     with cluster.operator() as operator:
         assert undelivered(operator) == expected
         smtp.replies.clear()
-        operator.call("retry_mail")
+        for order in expected:
+            operator.call("retry_mail", {"order": order})
         eventually(lambda: not undelivered(operator), "both are delivered")
     assert sorted(smtp.recipients()) == [ANN, BOB, EVE]
     assert "@example.org" not in cluster.logs()

@@ -47,6 +47,8 @@ export class UndeliveredMail {
     if (said === this.#shown) return;
     this.#shown = said;
     this.card.hidden = mails.length === 0;
+    // A failed mail may be out of date, so only its order's page retries it.
+    this.retry.hidden = !this.order && mails.every(({ retry_at: retryAt }) => retryAt === null);
     this.outage.hidden = outage === null;
     this.element.hidden = this.card.hidden && this.outage.hidden;
     fill(this.outage, picture("warning"), h("div", { class: "wrap-anywhere" },
