@@ -279,7 +279,7 @@ class MailQueueTests(SynchronousTestCase):
         self.market.ask("delete_account", self.session, password="correct horse")
         self.mailer.outcomes.clear()
 
-        self.ask("retry_mail")
+        self.ask("retry_mail", order=order)
         self.market.run(10)
 
         self.assertEqual((self.sent(), self.undelivered()), ([], []))
