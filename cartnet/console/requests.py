@@ -54,7 +54,8 @@ class Visitor:
 def is_proxied(request: HttpRequest) -> bool:
     """Whether the request shows signs of having come through a proxy."""
     # A bare proxy_pass in nginx adds no forwarding header and rewrites Host to its
-    # upstream. It does send HTTP/1.0 with a Connection header, unlike direct clients.
+    # upstream. Before nginx 1.29.7 it sends HTTP/1.0 with a Connection header, unlike
+    # direct clients.
     if request.clientproto == b"HTTP/1.0" and header(request, "Connection"):
         return True
     headers = request.requestHeaders.getAllRawHeaders()

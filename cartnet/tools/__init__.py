@@ -20,6 +20,7 @@ Read in this order::
     live/         check --live: customers of a running cluster
     check_help.py     what --help says, apart because the check loads slowly
     backing_up.py     a running shop into one file
+    live_shop.py      keeps a restore from replacing a running shop by accident
     restoring.py      and back
     backup_file.py    that file
     backup_coverage.py      whether a backup has every shard that it refers to

@@ -472,11 +472,14 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import restoring
+    from cartnet.tools import live_shop, restoring
     from cartnet.tools.auditing import audited
 
     try:
         with audited(configuration.logs, _warn, "restore", file=str(parsed.file)):
+            # A folder that has replicas' files is refused anyway, with a better reason.
+            if parsed.data is None and not any(configuration.data.glob("*.db")):
+                live_shop.refuse_if_running(configuration)
             restored = restoring.restore(
                 configuration,
                 parsed.file,
@@ -487,6 +490,8 @@ def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
     finally:
         _progress("")
     sys.stdout.write(f"restored: {restored}\n")
+    if live_shop.is_running(configuration):
+        sys.stdout.write(f"{live_shop.WARNING}\n")
     return 0
 
 

@@ -49,11 +49,15 @@ def log_in(cluster: Cluster, url: str) -> str:
 
 @pytest.mark.standard
 def test_bare_proxy_pass(cluster: Cluster) -> None:
-    """/metrics is closed through an nginx without settings, and open locally."""
+    """/metrics is closed through a bare HTTP/1.0 proxy, and open locally.
+
+    That is nginx's default before 1.29.7. Later ones need the shipped configuration.
+    """
     (port,) = free_ports(1)
     console = f"http://127.0.0.1:{cluster.console_port}"
     bare = (
-        f"server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {console}; }}}}"
+        f"server {{ listen 127.0.0.1:{port};"
+        f" location / {{ proxy_http_version 1.0; proxy_pass {console}; }}}}"
     )
     with nginx(cluster.folder / "bare", bare, port):
         url = f"http://localhost:{port}/metrics"

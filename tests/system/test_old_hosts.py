@@ -305,3 +305,37 @@ def test_same_backup_twice(hosts: Hosts, first: int) -> None:
     else:
         wait_until_refused(hosts, "a", "belongs to another restore")
     check_orders(hosts, orders)
+
+
+def test_restore_beside_a_running_shop(hosts: Hosts) -> None:
+    """One host loses its disk, and its operator reaches for the backup.
+
+    The command refuses or warns. If they go on, docs/members.md brings the shop back.
+    """
+    orders = sell(hosts, "ada")
+    hosts.tool("backup", "--with-credentials", BACKUP)
+    orders |= sell(hosts, "bob")
+    for group in GROUPS:
+        hosts.cluster.wait_until_caught_up(group)
+    hosts.cluster.kill("c")
+    shutil.rmtree(hosts.data("c"))
+
+    refused = hosts.cluster.tool("restore", BACKUP)
+    assert (refused.returncode, "start it empty" in refused.stderr) == (1, True)
+    assert "Warning: a shop is running" in hosts.tool("restore", "--data=c", BACKUP)
+
+    hosts.start("c")
+    wait_until_fenced(hosts, "ab")
+    hosts.cluster.kill(*"abc")
+    shutil.rmtree(hosts.data("c"))
+    for group, name in zip(GROUPS, hosts.replicas("a"), strict=True):
+        hosts.tool(
+            "recover", "--data=a", "--yes", f"--from={name}.db.set-aside-1", group
+        )
+    hosts.start("abc")
+    hosts.cluster.wait_until_serving()
+
+    for user, order in orders.items():
+        with Customer(user, hosts.cluster.balancers) as customer:
+            customer.log_in()
+            assert [each["id"] for each in customer.orders()] == [order]
