@@ -14,7 +14,7 @@ from tests.released.playing import Player
 from tests.released.test_programs import compare
 
 
-@pytest.mark.parametrize("name", ["accounts", "catalogue", "http"])
+@pytest.mark.parametrize("name", ["accounts", "catalogue", "http", "orders"])
 def test_conversation(name: str, tmp_path: Path, server: Server) -> None:
     """The release and today's version each have a database of their own."""
     player = partial(Player, version=LATEST, files=FOLDER / LATEST)

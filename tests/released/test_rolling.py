@@ -31,7 +31,7 @@ payment = outside
 class Rollout:
     """Hosts that each run one replica of every group, and the orders sold through them.
 
-    :ivar orders: the last answer about each order, by id.
+    :ivar orders: the staff's last view of each order, by id.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -89,7 +89,8 @@ class Rollout:
                 staff.call("confirm_payment", {**named, **payment})
                 parcel = {"delivery": "shipped", "tracking": "T-1", "note": "By post"}
                 staff.call("mark_order", {**named, **parcel})
-                self.orders[order["id"]] = guest.call("get_order", named)
+                assert guest.call("get_order", named)["tracking"] == "T-1"
+                self.orders[order["id"]] = staff.call("get_order", named)
 
     def verify(self) -> None:
         """Every order is there as it was, with its stock taken and three events."""

@@ -46,6 +46,8 @@ class History:
         """Create items, API tokens, accounts, a guest and a member of staff."""
         record = self.record
         record.log_in(self._shop)
+        # The release skips the orders that precede a receiver's first log entry.
+        eventually(lambda: len(record.waiting(self._shop)) == 4, "four receivers")
         self._add_items()
         for name, rights in (
             ("provider", ["orders", "payments"]),
