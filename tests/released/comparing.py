@@ -86,14 +86,15 @@ def plain(value: Any, names: Mapping[str, str], key: str = "") -> Any:
     if key in VARY or (key in VARY_OR_NULL and value is not None):
         return f"({type(value).__name__})"
     match value:
+        case {"samples": list(), "timeline": list()}:
+            # The console's history of the last seconds depends on the moment.
+            return {name: f"({type(part).__name__})" for name, part in value.items()}
         case dict():
             return {name: plain(part, names, name) for name, part in value.items()}
         case [{"kind": _, "text": _}, *_] if key == "timeline":
             # What has happened when depends on the moment; that somebody leads has.
             event = next(event for event in value if event["kind"] == "leader")
             return [{name: f"({type(part).__name__})" for name, part in event.items()}]
-        case list() if key == "samples":
-            return "(of the last seconds)"
         case [str(), *_] if key == "lines":
             return ["(of a log)"]
         case list():
