@@ -44,7 +44,7 @@ _TOKEN: Final = re.compile(r"[^\W\d_]+|\S")
 
 def currency_in(text: str) -> str | None:
     """Return the currency code in a text, or else its currency symbol."""
-    tokens = _TOKEN.findall(unicodedata.normalize("NFKC", text))
+    tokens: list[str] = _TOKEN.findall(unicodedata.normalize("NFKC", text))
     has_lower_case = text != text.upper()
     for token in tokens:
         code = token.upper()

@@ -108,7 +108,8 @@ def _head(
     titles = ["" if isinstance(cell, Decimal) else _title(cell) for cell in row]
     roles = [role_of(title) for title in titles]
     # Ignoring the visibility columns does not change where the file comes from.
-    overrides = {name: title for name, title in wanted.items() if name != "hidden"}
+    overrides = dict(wanted)
+    overrides.pop("hidden", None)
     platform = recognise(spellings(titles), set(_candidates(titles, roles, overrides)))
     for place, title in enumerate(titles):
         for role, pattern in platform.columns.items():
