@@ -307,6 +307,17 @@ def replay_snapshot(run: ScriptedRun) -> None:
 # --- Disks ---------------------------------------------------------------------------
 
 
+def restart_follower_often(run: ScriptedRun) -> None:
+    """A follower restarts several times, while it keeps compacting its log."""
+    run.open_shop()
+    cluster, name = run.cluster, _follower(run)
+    run.wait("a compacted log", lambda: _raft(run, name).log.base_index)
+    for _ in range(4):
+        cluster.run_for(0.5)
+        cluster.kill(name)
+        cluster.start(name)
+
+
 def damage_log(run: ScriptedRun) -> None:
     """A follower starts on a log whose entries have other, but valid, timestamps."""
     run.open_shop()
@@ -427,6 +438,25 @@ def repeat_reports_to_inventory(run: ScriptedRun) -> None:
         run.cluster.kill(leader)
         run.cluster.world.network.heal()
         run.cluster.start(leader)
+
+
+def shop_during_checkout(run: ScriptedRun) -> None:
+    """A customer adds to a cart whose checkout is undecided, orders again, and lists
+    both orders."""
+    run.open_idle_shop()
+    run.call("add_to_cart", item="A", quantity=1)
+    run.cluster.world.hosts[INVENTORY].disk.stall(0.5)
+    device = run.crowd.devices[0]
+    checkout = Deferred.fromCoroutine(
+        device.do(device.user, "checkout", key=device.key())
+    )
+    run.cluster.run_for(0.1)
+    if checkout.called:
+        raise NotReached("an undecided checkout")
+    run.call("add_to_cart", item="A", quantity=2)
+    run.cluster.do(checkout)
+    run.call("checkout")
+    run.cluster.do(device.do(device.user, "list_orders", {"limit": 1000}))
 
 
 def check_out_at_wrong_total(run: ScriptedRun) -> None:
