@@ -137,10 +137,10 @@ class RunTests(SynchronousTestCase):
 
     def test_order_of_closed_connections(self) -> None:
         """A healed balancer closes connections in the same order in every process."""
-        one, other = (said("tests.simulator.isolation", hash_seed=n) for n in (1, 2))
+        digests = {said("tests.simulator.isolation", hash_seed=n) for n in range(4)}
 
-        self.assertRegex(one, "^[0-9a-f]{64}$")
-        self.assertEqual(one, other)
+        self.assertEqual(len(digests), 1)
+        self.assertRegex(digests.pop(), "^[0-9a-f]{64}$")
 
     def test_statuses(self) -> None:
         """Crashes, what never comes, and broken guarantees are told apart."""
