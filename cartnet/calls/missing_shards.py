@@ -18,6 +18,7 @@ from typing_extensions import override
 from cartnet.checkout.waiting import pause
 from cartnet.client.port import Client
 from cartnet.errors import Refused
+from cartnet.observability.terminal import say
 from cartnet.topology.groups import Group
 
 if TYPE_CHECKING:
@@ -103,6 +104,7 @@ class ShardCheck:
                 "not ready: {reason}; restore the configuration and restart",
                 reason=self.reason(),
             )
+            say(f"warning  not ready: {self.reason()}")
 
     async def _ask_groups(self, deadline: float | None = None) -> None:
         """Update :attr:`missing` from the directory and the inventory.

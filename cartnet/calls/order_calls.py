@@ -75,6 +75,8 @@ class OrderCalls:
         def query(tables: Tables) -> Order:
             customer = user(tables)
             found = orders.find(tables, customer, order)
+            if found is None and customer is None:
+                UNKNOWN.raise_()
             if found is None:
                 raise Refused("not_found", "There is no such order of yours.")
             return for_staff(found) if customer is None else for_customer(found)

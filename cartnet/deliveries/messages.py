@@ -57,7 +57,8 @@ def to_shopper(shop: Shop, order: Order) -> Message | None:
             opening = [
                 "Thank you for your order. Everything in it is kept for you until"
                 f" {until}.",
-                f"Please pay {_money(shop, order, order.total or 0)} and name {name}:"
+                f"Please pay {_money(shop, order, order.total or 0)} with the reference"
+                f' "{name}":'
                 f" {shown(shop.payment_text)}",
             ]
         case ("placed" | "paid", "placed"):

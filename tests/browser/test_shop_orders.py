@@ -353,7 +353,7 @@ def test_the_shop_says_how_to_pay(visits: Visits, shop: Shop) -> None:
     assert how.inner_text() == text
     expect(how).to_have_attribute("dir", "auto")
     to_pay = page.locator("#to-pay")
-    expect(to_pay).to_contain_text(f"Name order {placed['number']} with your payment.")
+    expect(to_pay).to_contain_text(f"Use “order {placed['number']}” as the payment")
     expect(to_pay).not_to_contain_text("The shop tells you")
     assert violations(page) == []
 

@@ -34,7 +34,7 @@ def smtp() -> Iterator[SmtpServer]:
 def shop(tmp_path_factory: pytest.TempPathFactory, smtp: SmtpServer) -> Iterator[Shop]:
     """A shop that asks for an address and mails it."""
     extra = (
-        "[shop]\nask = email\n"
+        "[shop]\nask = email\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\nfrom = {SENDER}\n"
     )
     folder = tmp_path_factory.mktemp("mail") / "cluster"
@@ -120,3 +120,16 @@ def test_operator(visits: Visits, shop: Shop, smtp: SmtpServer) -> None:
     card.get_by_role("button", name="Retry now").click()
     expect(card).to_be_hidden(timeout=30_000)
     assert smtp.recipients().count("bob@example.org") == 1
+
+
+def test_registration_prefills_a_guests_address(visits: Visits) -> None:
+    page = visits.page()
+    api = page.context.request
+    assert api.post("/api/v1/session/guest", data={}).ok
+    assert api.post("/api/v1/cart/items", data={"item": "A", "quantity": 1}).ok
+    page.goto("/#/checkout")
+    page.locator("#contact-email").fill("robin@example.org")
+
+    page.goto("/#/register")
+
+    expect(page.locator("#register-email")).to_have_value("robin@example.org")

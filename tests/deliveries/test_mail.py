@@ -92,7 +92,9 @@ class MessageTests(SynchronousTestCase):
 
         assert message is not None
         self.assertIn("until 2023-11-15 00:13 (Europe/Zurich).\n", message.text)
-        self.assertIn("Please pay 18.90 and name order 12: IBAN CH93", message.text)
+        self.assertIn(
+            'pay 18.90 with the reference "order 12": IBAN CH93', message.text
+        )
 
     def test_cancelled(self) -> None:
         """Who hears that an order is cancelled hears why, and of their money."""

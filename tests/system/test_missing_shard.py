@@ -83,6 +83,7 @@ def test_missing_shard(
         "[shop]\nguests = yes\n"
     )
     with running(tmp_path / "shop", GROUPS, console=True, extra=extra) as cluster:
+        cluster.warnings.append(r"warning  not ready: .*\n")
         if release is not None:
             cluster.environment = {"PYTHONPATH": str(source(release))}
         cluster.start_all()
@@ -109,6 +110,7 @@ def test_missing_shard(
 def check_refusals(cluster: Cluster, customer: Customer, *, guest: bool) -> None:
     eventually(lambda: "[shard:s2]" in request(cluster, "/readyz")[1], "s2 is named")
     assert request(cluster, "/readyz")[0] == 503
+    cluster.wait_until_says("all", "lacks [shard:s2]")
     with cluster.operator() as operator:
         staff = operator.session
     login = {"username": customer.user, "password": PASSWORD}

@@ -2,6 +2,7 @@
 
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { recall } from "../lib/storage.js";
 import { emailField, passwordField, usernameField, usernameProblems } from "./credentials.js";
 import { formOf } from "./form.js";
 import { heading } from "./parts.js";
@@ -48,7 +49,12 @@ function registerForm({ merging, session, terms }) {
       return usernameProblems(username, error);
     },
   });
-  return { element, username: username.input };
+  /** A guest has typed an address for an order already. */
+  function prefill() {
+    if (!session.guest || email.element.hidden || email.input.value !== "") return;
+    email.input.value = recall(`contact.${session.user}`, {}).email ?? "";
+  }
+  return { element, username: username.input, prefill };
 }
 
 /** /#/login and /#/register. */
@@ -84,6 +90,7 @@ export function entryView(shop, fresh) {
     enter() {
       const query = route().query.get("next");
       other.href = `/#/${fresh ? "login" : "register"}${query ? `?next=${encodeURIComponent(query)}` : ""}`;
+      form.prefill?.();
       leaveIfIn();
     },
     focus: () => form.username.focus(),

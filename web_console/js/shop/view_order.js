@@ -109,8 +109,8 @@ export function orderView(shop) {
       `${money(order.total, order)} to pay`,
       [
         h("p", {}, `Everything in this order is kept for you until ${deadline(order.pay_by)}: `, timeLeft, "."),
-        text && [h("p", { class: "typed payment-text", id: "payment-text", dir: "auto" }, text), h("p", {}, `Name ${name} with your payment.`)],
-        h("p", { class: "small muted" }, link === null && !text ? `The shop tells you how to pay; name ${name} with it. ` : "", "Once your payment has arrived, this page says so by itself."),
+        text && [h("p", { class: "typed payment-text", id: "payment-text", dir: "auto" }, text), h("p", {}, `Use “${name}” as the payment reference.`)],
+        h("p", { class: "small muted" }, link === null && !text ? `The shop tells you how to pay. Use “${name}” as the payment reference. ` : "", "Once your payment has arrived, this page says so by itself."),
       ],
       link !== null && h("a", { class: "button primary large", href: link, id: "pay", "data-focus": "pay" }, "Pay now"),
       order.user === session.user && cancel,
