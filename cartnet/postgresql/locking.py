@@ -78,6 +78,7 @@ from cartnet.shop.state import (
     OrderEvent,
     OrderLine,
     Payment,
+    RecordedCurrency,
     Session,
 )
 
@@ -202,6 +203,18 @@ def _lock_and_know(tables: Tables, condition: str, items: list[str]) -> None:
 
 def know(tables: Objects, command: AnyCommand) -> None:
     """Read at once what a command certainly needs, once that is locked."""
+    if not isinstance(command, OrderCommand | ExpireOrder | BeginCheckout):
+        _know_objects(tables, command)
+        return
+    # An order without a currency of its own is shown in the recorded one.
+    currency = tables.cursor.ask(LAYOUTS[RecordedCurrency].find, (1,))
+    _know_objects(tables, command)
+    tables.know_none(RecordedCurrency, 1)
+    for row in currency():
+        tables.know(RecordedCurrency(*row))
+
+
+def _know_objects(tables: Objects, command: AnyCommand) -> None:
     if isinstance(command, OrderCommand | ExpireOrder):
         _know_order(tables, command.order)
     if not isinstance(command, KeyedCommand) or command.session is None:
