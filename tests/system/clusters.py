@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import fcntl
 import os
@@ -75,6 +76,7 @@ def _own_ports() -> tuple[socket.socket, range]:
         except OSError:
             guard.close()
         else:
+            atexit.register(guard.close)
             return guard, range(first + 1, first + PORTS_A_PROCESS)
     processes = len(PORTS) // PORTS_A_PROCESS
     raise AssertionError(f"{processes} processes run tests already: end one of them")

@@ -18,6 +18,13 @@ ANN = {"username": "ann", "password": "correct horse"}
 SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 """The paths of what a shopper does: of all else the operator finds out more."""
 
+CONFIGURATION = """
+[[operations]]
+include-operation-id = ["create_account", "change_account", "checkout"]
+checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
+"""
+"""These check an e-mail address after encoding it, which no schema can express."""
+
 
 class DescribedTests(SynchronousTestCase):
     """Requests made up from the description, against a running console."""
@@ -26,6 +33,7 @@ class DescribedTests(SynchronousTestCase):
         """Have it make up requests; fail with its report if it finds a violation."""
         script = Path(sysconfig.get_path("scripts")) / "schemathesis"
         url = f"http://127.0.0.1:{cluster.console_port}/api/v1/openapi.json"
+        (cluster.folder / "schemathesis.toml").write_text(CONFIGURATION)
         found = subprocess.run(
             [
                 *(sys.executable, str(script), "run", url),
