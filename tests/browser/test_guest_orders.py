@@ -119,6 +119,21 @@ def test_an_order_is_shown_in_its_own_currency(visits, shop):
     expect(page.locator("#order-total")).to_have_text(re.compile(r"CHF\s5\.00"))
 
 
+def test_operator_is_warned_of_a_new_currency(visits, shop):
+    page = open_page(visits, shop, "items")
+    expect(page.locator("#currency")).to_be_empty()
+    seen = '{"currency": "CHF", "decimals": 2}'
+    page.evaluate("text => localStorage.setItem('cartnet.currency', text)", seen)
+
+    page.reload()
+
+    example = re.compile(r"CHF\s12\.50 now costs RWF\s1,250")
+    expect(page.locator("#currency")).to_contain_text(example)
+    assert violations(page) == []
+    page.get_by_role("button", name="I have checked them").click()
+    expect(page.locator("#currency")).to_be_empty()
+
+
 def test_page_works_until_the_decimals_are_known(visits):
     visits.tolerate("503")
     page = visits.page()

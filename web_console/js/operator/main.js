@@ -10,6 +10,7 @@ import { onElsewhere } from "../lib/storage.js";
 import { themeSwitch } from "../lib/theme.js";
 import { toast } from "../lib/toast.js";
 import { clockTime } from "./chart.js";
+import { showCurrencyNotice } from "./currency_notice.js";
 import { logOut, loginView, notYoursView } from "./login.js";
 import { Model, inDatabase } from "./model.js";
 import { picture } from "./pictures.js";
@@ -99,6 +100,7 @@ class Page {
       this.#views = new Views(this, person);
       this.setup = person.isOperator ? new Setup(this.model, this.shop) : null;
       fill(part("setup"), this.setup?.element);
+      showCurrencyNotice(this.shop, part("currency"));
     }
     this.#person = person;
     this.#stops = this.#watches(person);
