@@ -78,3 +78,12 @@ class FeedTests(SynchronousTestCase):
 
         names = [each.name for each in group.read(feed.receivers)]
         self.assertEqual(names, ["books"])
+
+
+def test_shards_with_orders():
+    """A report without a name, as from an older release, leaves the known one."""
+    log = inventory()
+    log.do(PlaceEvents("one", 1))
+    log.do(PlaceEvents("two", 1, "s2"))
+    log.do(PlaceEvents("two", 2))
+    assert log.read(feed.shards_with_orders) == ["s2"]
