@@ -18,15 +18,16 @@ from twisted.python import usage
 from typing_extensions import override
 
 from cartnet import __version__
-from cartnet.limits import GARBAGE_OBJECTS_MIN
-from cartnet.observability.terminal import complain, escape_unencodable_output, give_up
-from cartnet.topology.configuration import ConfigurationError, load
-from cartnet.topology.placement import make_plan
-from cartnet.topology.wanted import Wanted
-from cartnet.transport.names import find_here
+from cartnet.base.limits import GARBAGE_OBJECTS_MIN
+from cartnet.base.logs.terminal import complain, escape_unencodable_output, give_up
+from cartnet.config.cli_options import Wanted
+from cartnet.config.configuration import load
+from cartnet.config.placement import make_plan
+from cartnet.config.sections import ConfigurationError
+from cartnet.replication.rpc.resolver import find_here
 
 if TYPE_CHECKING:
-    from cartnet.topology.placement import Plan
+    from cartnet.config.placement import Plan
 
 
 class Options(usage.Options):
@@ -151,9 +152,13 @@ def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it s
     gc.set_threshold(GARBAGE_OBJECTS_MIN)
     from twisted.internet import reactor
 
-    from cartnet.outside import allow_descriptors, keep_steady_time, spare_log_context
-    from cartnet.roles import make_service
-    from cartnet.storage.owner import StartError
+    from cartnet.replication.storage.owner import StartError
+    from cartnet.server.roles import make_service
+    from cartnet.server.system_environment import (
+        allow_descriptors,
+        keep_steady_time,
+        spare_log_context,
+    )
 
     allow_descriptors()
     keep_steady_time(reactor)

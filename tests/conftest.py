@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.postgresql.server import BIN, Server, running
+from tests.postgres.server import BIN, Server, running
 
 pytest_plugins = ["tests.tiers"]
 

@@ -1,4 +1,4 @@
-"""Every package's docstring is a map of it."""
+"""Every package's docstring lists its contents."""
 
 from __future__ import annotations
 
@@ -6,20 +6,21 @@ import re
 from importlib import import_module
 from pathlib import Path
 
-from twisted.trial.unittest import SynchronousTestCase
+import pytest
 
 import cartnet
 
+TOP = Path(cartnet.__path__[0])
+PACKAGES = sorted(
+    str(init.parent.relative_to(TOP)) for init in TOP.glob("**/__init__.py")
+)
 
-class MapTests(SynchronousTestCase):
-    """A newcomer finds every file of a package in its docstring, and no other."""
 
-    def test_every_module_is_on_its_map(self) -> None:
-        """The map names the package's files, each once."""
-        packages = sorted(Path(cartnet.__path__[0]).glob("*/__init__.py"))
-        self.assertTrue(packages)
-        for init in packages:
-            package = import_module(f"cartnet.{init.parent.name}")
-            named = re.findall(r"(?m)^    (\w+)\.py ", package.__doc__ or "")
-            files = {file.stem for file in init.parent.glob("*.py")} - {"__init__"}
-            self.assertEqual(sorted(named), sorted(files), init.parent.name)
+@pytest.mark.parametrize("package", PACKAGES)
+def test_docstring_lists_each_module_and_subpackage(package):
+    folder = TOP / package
+    name = ".".join(["cartnet", *Path(package).parts])
+    listed = re.findall(r"(?m)^    (\w+(?:\.py|/)) ", import_module(name).__doc__)
+    modules = [file.name for file in folder.glob("*.py") if file.stem != "__init__"]
+    subpackages = [f"{init.parent.name}/" for init in folder.glob("*/__init__.py")]
+    assert sorted(listed) == sorted(modules + subpackages)

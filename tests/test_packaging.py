@@ -13,7 +13,7 @@ from twisted.plugin import getPlugins
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
-from cartnet.resources import resource
+from cartnet.base.resources import resource
 
 ROOT = Path(__file__).resolve().parent.parent
 

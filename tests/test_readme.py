@@ -9,8 +9,8 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
-from cartnet.wire.definitions import decode_arguments
-from cartnet.wire.requests import decode_request
+from cartnet.replication.rpc.requests import decode_request
+from cartnet.shop.api.definitions import decode_arguments
 
 TOP = Path(__file__).resolve().parent.parent
 

@@ -14,30 +14,34 @@ from typing import Any, Final, get_args, get_origin
 from msgspec import Struct
 from msgspec.structs import FieldInfo, fields
 
-from cartnet.console.definitions import CONSOLE_CALLS
-from cartnet.console.report import ClusterReport, EventKind
-from cartnet.console.routes import ROUTES, Route
-from cartnet.resources import resource
-from cartnet.shop.answers import Contact, DescribedItem, Item, Order
-from cartnet.topology.shop import ASKED
-from cartnet.wire import answers, definitions, forms
-from cartnet.wire.arguments import TRUSTED_FIELDS, described
-from cartnet.wire.call import Call
-from cartnet.wire.verbs import CONTROLS, VERBS
+from cartnet.base.resources import resource
+from cartnet.config.shop import ASKED
+from cartnet.shop.api import definitions, field_types, responses
+from cartnet.shop.api.admin_commands import CONTROLS, VERBS
+from cartnet.shop.api.arguments import TRUSTED_FIELDS, described
+from cartnet.shop.api.call import Call
+from cartnet.shop.machines.results import Contact, DescribedItem, Item, Order
+from cartnet.web.definitions import CONSOLE_CALLS
+from cartnet.web.http.routes import ROUTES, Route
+from cartnet.web.monitoring.report import ClusterReport, EventKind
 
 DOCS: Final = Path(__file__).resolve().parent.parent / "docs"
 
 EXPLAINED: Final = {
-    answers.PricedCart: "cart",
+    responses.PricedCart: "cart",
     Order: "order",
     DescribedItem: "described item",
     Item: "item",
-    answers.OwnState: "[state](#a-replicas-state)",
+    responses.OwnState: "[state](#a-replicas-state)",
     ClusterReport: "the cluster",
 }
 """Answers that the text around the tables explains."""
 
-SPELT_OUT: Final = (forms.OrdersLimit, forms.LogLines, forms.ControlCommand)
+SPELT_OUT: Final = (
+    field_types.OrdersLimit,
+    field_types.LogLines,
+    field_types.ControlCommand,
+)
 """Forms that the table of bounds lacks."""
 
 

@@ -21,7 +21,7 @@ TIERS = ("quick", "standard", "full")
 
 SLOW_FOLDERS = [
     Path(__file__).with_name(name)
-    for name in ("browser", "postgresql", "released", "simulator", "system")
+    for name in ("browser", "postgres", "released", "simulator", "system")
 ]
 
 

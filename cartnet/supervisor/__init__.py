@@ -2,12 +2,12 @@
 
 Read in this order::
 
-    hosting.py          what a supervisor offers, and what it hosts
-    in_process.py       replicas that share this process's reactor
-    health.py           missing shards, backups and certificates of this process
-    child_processes.py  an operating-system process a replica
-    child.py            such a process
-    lifeline.py         how a child learns that its parent is gone
-    cluster.py          every replica, whichever process runs it
-    seating.py          replicas are added and removed
+    interfaces.py        what a supervisor offers, and what it hosts
+    in_process.py        replicas that share this process's reactor
+    health.py            missing shards, backups and certificates of this process
+    child_processes.py   an operating-system process a replica
+    child.py             such a process
+    lifeline.py          how a child learns that its parent is gone
+    cluster.py           every replica, whichever process runs it
+    membership_admin.py  replicas are added and removed
 """

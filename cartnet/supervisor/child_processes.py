@@ -15,14 +15,14 @@ from twisted.internet.protocol import ProcessProtocol
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.errors import Refused
-from cartnet.limits import (
+from cartnet.base.errors import Refused
+from cartnet.base.limits import (
     CHILD_LINE_CHARACTERS_MAX,
     CHILD_START_SECONDS_MAX,
     STOP_SECONDS_MAX,
 )
-from cartnet.replica.status import Status, not_alive
-from cartnet.supervisor.hosting import ReadLog, observe, require_hosted
+from cartnet.replication.replica.status import Status, not_alive
+from cartnet.supervisor.interfaces import ReadLog, observe, require_hosted
 from cartnet.supervisor.lifeline import STARTED, STARTED_FD, SUPERVISED
 
 if TYPE_CHECKING:
@@ -33,15 +33,15 @@ if TYPE_CHECKING:
     )
     from twisted.logger import Logger
 
-    from cartnet.replica.gate import Fault
-    from cartnet.topology.groups import Topology
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.replication.replica.fault_gate import Fault
 
 
 class Child(ProcessProtocol):
     """One child process, from its spawning to its end.
 
     :ivar started: fires when it says that its replica has started; fails with
-        :class:`~cartnet.errors.Refused` where it ends before.
+        :class:`~cartnet.base.errors.Refused` where it ends before.
     :ivar ended: fires when it has ended, for whatever reason.
     :ivar expected: its end has been asked for.
     """
@@ -158,8 +158,8 @@ class ChildProcesses:
     async def start_all(self) -> None:
         """Start every replica, side by side.
 
-        :raises cartnet.errors.Refused: with the first one's reason not to start; that
-            somebody has killed or stopped it is none.
+        :raises cartnet.base.errors.Refused: with the first one's reason not to start;
+            that somebody has killed or stopped it is none.
         """
         started = DeferredList([self.start(n) for n in self.names], consumeErrors=True)
         results: list[tuple[bool, Any]] = await started

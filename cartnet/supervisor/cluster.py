@@ -18,26 +18,26 @@ from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.errors import Refused
-from cartnet.limits import (
+from cartnet.base.errors import Refused
+from cartnet.base.limits import (
     STATUS_SECONDS_MAX,
     SUPERVISE_REPLY_SECONDS,
     SUPERVISE_SECONDS_MAX,
     TRANSFER_POLL_SECONDS,
     TRANSFER_SECONDS_MAX,
 )
-from cartnet.replica.gate import Fault, require_chaos
-from cartnet.replica.status import Status, not_alive
+from cartnet.replication.replica.fault_gate import Fault, require_chaos
+from cartnet.replication.replica.status import Status, not_alive
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.client.port import GroupCalls
-    from cartnet.seams import Network
-    from cartnet.supervisor.hosting import Supervisor
-    from cartnet.supervisor.seating import Changed, Seating
-    from cartnet.topology.book import Book, Seats
-    from cartnet.topology.groups import Group, Topology
+    from cartnet.base.environment import Network
+    from cartnet.replication.client.interfaces import GroupCalls
+    from cartnet.replication.cluster.membership_view import Book, Seats
+    from cartnet.replication.cluster.topology import Group, Topology
+    from cartnet.supervisor.interfaces import Supervisor
+    from cartnet.supervisor.membership_admin import Changed, Seating
 
 
 class _Lines(msgspec.Struct):
@@ -218,7 +218,8 @@ class Cluster:
     # --- What is done to them --------------------------------------------------------
 
     async def control(self, verb: str, name: str) -> None:
-        """Do one of :data:`cartnet.wire.verbs.CONTROLS`; raises as its method does."""
+        """Do one of :data:`cartnet.shop.api.admin_commands.CONTROLS`; raises as its
+        method does."""
         own = {"kill": self.kill, "start": self.start, "restart": self.restart}
         if verb in own:
             await own[verb](name)

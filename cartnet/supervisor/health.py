@@ -7,16 +7,16 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.replica.status import CertificateStatus
+from cartnet.replication.replica.status import CertificateStatus
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from cartnet.backups.schedule import Schedule
-    from cartnet.calls.missing_shards import ShardCheck
-    from cartnet.replica.status import BackupStatus, Status
-    from cartnet.seams import Seams
-    from cartnet.transport.expiry import Expiry
+    from cartnet.base.environment import Seams
+    from cartnet.ops.backups.schedule import Schedule
+    from cartnet.replication.replica.status import BackupStatus, Status
+    from cartnet.replication.rpc.tls.expiry import Expiry
+    from cartnet.shop.api.missing_shards import ShardCheck
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
 """How long expiry dates are reused: statuses are requested four times a second."""

@@ -10,8 +10,8 @@ from twisted.internet.defer import Deferred, DeferredList, maybeDeferred, succee
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.python.failure import Failure
 
-from cartnet.errors import Refused
-from cartnet.limits import (
+from cartnet.base.errors import Refused
+from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
     LOG_LINES_DEFAULT,
     REOPEN_SECONDS_MAX,
@@ -19,9 +19,9 @@ from cartnet.limits import (
     STOP_SECONDS_MAX,
     SUPERVISE_REPLY_SECONDS,
 )
-from cartnet.replica.gate import FAULTS, Fault, require_chaos
-from cartnet.replica.status import Status, not_alive
-from cartnet.supervisor.hosting import (
+from cartnet.replication.replica.fault_gate import FAULTS, Fault, require_chaos
+from cartnet.replication.replica.status import Status, not_alive
+from cartnet.supervisor.interfaces import (
     HostedReplica,
     ReadLog,
     observe,
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.topology.groups import Topology
+    from cartnet.replication.cluster.topology import Topology
 
 
 _FAULTS: Final[dict[str, Fault]] = {fault: fault for fault in FAULTS}
@@ -111,8 +111,8 @@ class InProcess:
     def claim(self) -> None:
         """Make every replica and claim its lock, file and port.
 
-        :raises cartnet.storage.StartError: for the first that cannot be had; those
-            claimed before it are let go.
+        :raises cartnet.replication.storage.StartError: for the first that cannot be
+            had; those claimed before it are let go.
         """
         try:
             for name in self.names:

@@ -13,7 +13,7 @@ import threading
 from contextlib import suppress
 from typing import Final
 
-from cartnet.limits import STOP_SECONDS_MAX
+from cartnet.base.limits import STOP_SECONDS_MAX
 
 SUPERVISED: Final = "CARTNET_SUPERVISED"
 """Set in the environment of a child that a supervisor waits for."""

@@ -7,28 +7,28 @@ from functools import partial
 from os import urandom  # noqa: TID251 (nobody is outside of this)
 from typing import TYPE_CHECKING
 
-from cartnet.console.catalogue_reading import read_catalogue
-from cartnet.errors import Refused
-from cartnet.limits import IMPORT_FILE_BYTES_MAX
-from cartnet.sheets.heads import columns_of
-from cartnet.sheets.planning import Plan, plan
-from cartnet.sheets.reading import Reading, Wishes
-from cartnet.sheets.refusal import Unreadable
-from cartnet.sheets.report import lines_of
-from cartnet.sheets.text import printable
-from cartnet.sheets.writing import rows_of
-from cartnet.tools.asking import UPGRADING, Asking, Shop, ask
-from cartnet.tools.failure import ToolError
-from cartnet.tools.importing import Import, PriceUnit, items_of, price_unit_of
+from cartnet.base.errors import Refused
+from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
+from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.shop.catalogue.spreadsheets.headers import columns_of
+from cartnet.shop.catalogue.spreadsheets.import_plan import Plan, plan
+from cartnet.shop.catalogue.spreadsheets.reader import Reading, Wishes
+from cartnet.shop.catalogue.spreadsheets.report import lines_of
+from cartnet.shop.catalogue.spreadsheets.text import printable
+from cartnet.shop.catalogue.spreadsheets.writer import rows_of
+from cartnet.tools.catalogue_upload import Import, PriceUnit, items_of, price_unit_of
+from cartnet.tools.operator_client import UPGRADING, Asking, Shop, ask
+from cartnet.web.files.workbook_process import read_catalogue
 
 if TYPE_CHECKING:
     from argparse import Namespace
     from collections.abc import Callable, Iterable
     from pathlib import Path
 
-    from cartnet.sheets.money import Whole
-    from cartnet.shop.answers import DescribedItem
-    from cartnet.topology.configuration import Configuration
+    from cartnet.config.configuration import Configuration
+    from cartnet.shop.catalogue.spreadsheets.money import Whole
+    from cartnet.shop.machines.results import DescribedItem
 
 
 class File:

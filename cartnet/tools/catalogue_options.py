@@ -6,8 +6,8 @@ from __future__ import annotations
 import argparse
 from pathlib import Path
 
-from cartnet.limits import STOCK_MAX
-from cartnet.tools.option_types import whole
+from cartnet.base.limits import STOCK_MAX
+from cartnet.ops.option_types import whole
 
 DESCRIPTION = """\
 Have a file of your shop's count as the catalogue, as a whole or not at all: CSV, a

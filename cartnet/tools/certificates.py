@@ -13,8 +13,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from cartnet.tools.failure import ToolError
-from cartnet.transport.pem import read_certificates
+from cartnet.ops.errors import ToolError
+from cartnet.replication.rpc.tls.pem import read_certificates
 
 AUTHORITY: Final = "authority"
 AUTHORITY_DAYS: Final = 10 * 365

@@ -13,11 +13,11 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Final
 
-from cartnet.admin.format import columns
-from cartnet.storage.database import library
-from cartnet.tools.files import present
-from cartnet.topology.configuration import Configuration
-from cartnet.wire.shown import one_line
+from cartnet.base.quoting import one_line
+from cartnet.config.configuration import Configuration
+from cartnet.ops.admin.format import columns
+from cartnet.ops.replica_files import present
+from cartnet.replication.storage.database import library
 
 BUSY_SECONDS_MAX: Final = 2.0
 

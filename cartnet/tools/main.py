@@ -15,18 +15,20 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from cartnet import __version__
-from cartnet.observability.terminal import escape_unencodable_output
-from cartnet.tools import catalogue_options, ctl, simulate_options, talk
-from cartnet.tools.asking import operator_password
-from cartnet.tools.check_help import CHECK_DESCRIPTION, CHECK_EPILOG
-from cartnet.tools.failure import CANNOT_CHECK, ToolError
-from cartnet.tools.live import options as live_options
-from cartnet.tools.option_types import whole
-from cartnet.topology.configuration import Configuration, ConfigurationError, load
-from cartnet.topology.effective import to_ini
+from cartnet.base.logs.terminal import escape_unencodable_output
+from cartnet.config.configuration import Configuration, load
+from cartnet.config.printer import to_ini
+from cartnet.config.sections import ConfigurationError
+from cartnet.ops import ctl
+from cartnet.ops.errors import CANNOT_CHECK, ToolError
+from cartnet.ops.option_types import whole
+from cartnet.tools import catalogue_options, simulate_options, talk
+from cartnet.tools.operator_client import operator_password
+from cartnet.verification.live import options as live_options
+from cartnet.verification.offline.help import CHECK_DESCRIPTION, CHECK_EPILOG
 
 if TYPE_CHECKING:
-    from cartnet.tools.check_report import Progress
+    from cartnet.verification.offline.report import Progress
 
 ROWS_MAX = 1_000_000
 
@@ -307,11 +309,12 @@ def _ctl(parsed: argparse.Namespace, configuration: Configuration) -> int:
     if parsed.url is None:
         reply, succeeded = ctl.run(configuration, parsed.command, parsed.admin)
     else:
-        from cartnet.tools import reacting, remote
+        from cartnet.server import command_reactor
+        from cartnet.tools import ctl_http
 
-        reply, succeeded = reacting.run(
+        reply, succeeded = command_reactor.run(
             partial(
-                remote.command,
+                ctl_http.command,
                 url=parsed.url,
                 password=operator_password(parsed.password_file, configuration),
                 words=parsed.command,
@@ -357,7 +360,7 @@ def _check(parsed: argparse.Namespace, configuration: Configuration) -> int:
         parsed.misused(wrong)
     if parsed.live:
         return _check_live(parsed, configuration, _progress)
-    from cartnet.tools import check
+    from cartnet.verification.offline import check
 
     try:
         report = check.run(configuration, _progress)
@@ -383,7 +386,7 @@ def _warn(line: str) -> None:
 
 def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
     try:
-        from cartnet.tools import copying
+        from cartnet.tools.backup import copy as copying
     except ImportError as error:
         raise ToolError(
             f"copy needs what is not installed ({error}): run"
@@ -411,7 +414,7 @@ def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
 def _check_live(
     parsed: argparse.Namespace, configuration: Configuration, progress: Progress
 ) -> int:
-    from cartnet.tools.live import command
+    from cartnet.verification.live import command
 
     return command.run(
         configuration,
@@ -424,7 +427,7 @@ def _check_live(
 
 
 def _verify_backup(path: Path) -> int:
-    from cartnet.tools.backup_verification import verify
+    from cartnet.tools.backup.verification import verify
 
     try:
         lines = verify(
@@ -443,8 +446,8 @@ def _verify_backup(path: Path) -> int:
 def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
     if parsed.verify:
         return _verify_backup(parsed.file)
-    from cartnet.tools import backing_up
-    from cartnet.tools.auditing import audited
+    from cartnet.tools.audit import audited
+    from cartnet.tools.backup import backup
 
     path: Path = parsed.file
     credentials: bool = parsed.with_credentials
@@ -452,7 +455,7 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
         with audited(
             configuration.logs, _warn, "backup", file=str(path), credentials=credentials
         ):
-            written = backing_up.run(
+            written = backup.run(
                 configuration,
                 path,
                 _progress,
@@ -472,15 +475,15 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import live_shop, restoring
-    from cartnet.tools.auditing import audited
+    from cartnet.tools.audit import audited
+    from cartnet.tools.backup import live_shop, restore
 
     try:
         with audited(configuration.logs, _warn, "restore", file=str(parsed.file)):
             # A folder that has replicas' files is refused anyway, with a better reason.
             if parsed.data is None and not any(configuration.data.glob("*.db")):
                 live_shop.refuse_if_running(configuration)
-            restored = restoring.restore(
+            restored = restore.restore(
                 configuration,
                 parsed.file,
                 _progress,
@@ -496,8 +499,8 @@ def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import recover
-    from cartnet.tools.auditing import audited
+    from cartnet.tools.audit import audited
+    from cartnet.tools.backup import recover
 
     def agrees() -> bool:
         if parsed.yes:

@@ -14,10 +14,10 @@ from signal import SIG_IGN, SIGINT, signal
 from threading import Thread
 from typing import TYPE_CHECKING, Final, TextIO, TypeVar
 
-from cartnet.simulator.options import draw
-from cartnet.simulator.run import Outcome, Run
-from cartnet.tools.failure import INTERRUPTED, ToolError
-from cartnet.workload.findings import Tally
+from cartnet.ops.errors import INTERRUPTED, ToolError
+from cartnet.verification.simulator.options import draw
+from cartnet.verification.simulator.run import Outcome, Run
+from cartnet.verification.workload.findings import Tally
 
 if TYPE_CHECKING:
     import argparse

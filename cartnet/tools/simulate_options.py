@@ -6,7 +6,7 @@ import argparse
 from pathlib import Path
 from typing import Final
 
-from cartnet.tools.option_types import whole
+from cartnet.ops.option_types import whole
 
 DESCRIPTION: Final = """\
 Run a cluster's replicas, production code all of it, on simulated time, network and

@@ -11,9 +11,9 @@ from typing import Final
 
 import msgspec
 
-from cartnet.tools.balancer import connect
-from cartnet.tools.failure import ToolError
-from cartnet.topology.configuration import Configuration
+from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
+from cartnet.tools.line_client import connect
 
 PIECE_BYTES: Final = 65_536
 

@@ -19,7 +19,7 @@ from tests.benchmark.load import Timing
 from tests.benchmark.postgresql import PostgreSQL
 from tests.benchmark.shop import HERE, Shop, ShopOnPostgreSQL
 from tests.benchmark.work import Sizes, System
-from tests.postgresql import server
+from tests.postgres import server
 
 LOADS: Final = dict.fromkeys(name for row in rates.ROWS for name in row.names)
 NAMES: Final = (*LOADS, *events.ROWS, "failover")

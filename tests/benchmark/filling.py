@@ -16,20 +16,20 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from twisted.python.failure import Failure
 
-from cartnet.calls.tokens import hashed
-from cartnet.consensus.messages import Entry
-from cartnet.shop.commands import (
+from cartnet.config.configuration import parse
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.messages import Entry
+from cartnet.replication.storage.storage import Owner, Storage, Write
+from cartnet.shop.accounts.session_tokens import hashed
+from cartnet.shop.machines.commands import (
     AddToCart,
     Command,
     CreateAccount,
     OpenSession,
     Stamped,
 )
-from cartnet.shop.inventory_commands import PutItem
-from cartnet.shop.machine import machine_for
-from cartnet.storage.storage import Owner, Storage, Write
-from cartnet.topology.configuration import parse
-from tests.storage.doubles import InlineDisk, sqlite
+from cartnet.shop.machines.inventory_commands import PutItem
+from tests.replication.storage.doubles import InlineDisk, sqlite
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred

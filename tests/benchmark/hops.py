@@ -29,9 +29,9 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 import cartnet
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.disk import Speed
-from cartnet.simulator.network import Link
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.disk import Speed
+from cartnet.verification.simulator.network import Link
 
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
@@ -144,9 +144,9 @@ class Followed:
         """On whose behalf the simulator has called."""
         for each in callers(frame):
             match file_named(each.f_code.co_filename):
-                case "simulator/process.py":
+                case "verification/simulator/process.py":
                     return self._hosts[each.f_locals["self"]]
-                case "simulator/transport.py":
+                case "verification/simulator/transport.py":
                     return str(each.f_locals["self"].local)
         return ""
 

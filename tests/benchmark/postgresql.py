@@ -14,7 +14,7 @@ from pathlib import Path
 
 from tests.benchmark.load import Load, Timing
 from tests.benchmark.work import Sizes, Work, copy
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.system.clusters import free_ports
 from tests.system.waiting import eventually
 

@@ -42,7 +42,7 @@ if {rows}:
 
 VERSIONS: Final = """
 import importlib, twisted
-from cartnet.storage.database import library
+from cartnet.replication.storage.database import library
 sqlite = importlib.import_module(library()[0])
 print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 """

@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, Playwright, sync_playwright
 
 from tests.browser.scenes import furnish
 from tests.browser.visits import Shop, Visits, visiting
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.system.clusters import Cluster, running
 
 CHROMIUM = (

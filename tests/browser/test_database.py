@@ -11,7 +11,7 @@ from playwright.sync_api import Browser, Page, Route, expect
 from tests.browser.operating import command, open_page
 from tests.browser.test_shop import item, line, quantity
 from tests.browser.visits import Shop, Visits, log_in, violations, visiting
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.system.clusters import Cluster, running
 
 ADD = "Add Enamel mug to the cart"

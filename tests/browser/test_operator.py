@@ -7,7 +7,7 @@ from typing import Any
 
 from playwright.sync_api import Route, WebSocketRoute, expect
 
-from cartnet import versions
+from cartnet.base import versions
 from tests.browser.operating import (
     command,
     dialog,

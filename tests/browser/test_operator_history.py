@@ -7,13 +7,13 @@ from pathlib import Path
 
 from playwright.sync_api import Browser, expect
 
-from cartnet.console.history import History
-from cartnet.console.report import Event
-from cartnet.limits import TIMELINE_SHOWN_FIRST
+from cartnet.base.limits import TIMELINE_SHOWN_FIRST
+from cartnet.web.monitoring.history import History
+from cartnet.web.monitoring.report import Event
 from tests.browser.operating import open_page
 from tests.browser.visits import Shop, visiting
-from tests.console.test_history import report
 from tests.system.clusters import running
+from tests.web.monitoring.test_history import report
 
 DAY = 86_400
 

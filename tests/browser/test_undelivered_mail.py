@@ -16,7 +16,7 @@ from tests.browser.visits import (
     violations,
     visiting,
 )
-from tests.deliveries.smtp_server import SmtpServer
+from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import running
 from tests.system.waiting import eventually
 

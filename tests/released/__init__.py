@@ -25,7 +25,7 @@ FIRST: Final = "0.1.0"
 LATEST: Final = "0.5.0"
 RELEASES: Final = (FIRST, LATEST)
 FORMATS: Final = {FIRST: 2, LATEST: 6}
-"""The newest format version (:mod:`cartnet.versions`) of each release."""
+"""The newest format version (:mod:`cartnet.base.versions`) of each release."""
 
 
 def extract(name: str, folder: Path) -> None:

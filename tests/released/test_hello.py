@@ -11,8 +11,8 @@ from typing import Any
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet import versions
-from cartnet.wire import hello
+from cartnet.base import versions
+from cartnet.replication.rpc import handshake
 
 SOURCE = Path(__file__).with_name("0.1.0.tar.xz")
 SECRET = b"a long random string"
@@ -22,7 +22,7 @@ def released() -> Any:
     """The handshake of release 0.1.0; what it imports has not changed for it since."""
     module = ModuleType("released_hello")
     with tarfile.open(SOURCE) as archive:
-        text = archive.extractfile("cartnet/wire/hello.py")
+        text = archive.extractfile("cartnet/replication/rpc/handshake.py")
         assert text is not None
         # Its types are looked up by the module's name.
         sys.modules[module.__name__] = module
@@ -42,7 +42,7 @@ class ReleasedHelloTests(SynchronousTestCase):
 
         def side(release: Any, which: str, **fields: Any) -> Any:
             mine = release.Identity(cluster="demo", **fields)
-            known = (SECRET,) if release is hello else SECRET
+            known = (SECRET,) if release is handshake else SECRET
             return release.Handshake(which, lambda: mine, "c", known, lambda _: None)
 
         one = side(dialer, "dialer", replica="s1r0", purpose=purpose, members="m")
@@ -64,7 +64,7 @@ class ReleasedHelloTests(SynchronousTestCase):
 
     def test_members(self) -> None:
         """Members say all that they are, whoever dials."""
-        for dialer, listener in ((self.old, hello), (hello, self.old)):
+        for dialer, listener in ((self.old, handshake), (handshake, self.old)):
             met, dialled_by, _ = self.shake(dialer, listener, "peer")
 
             self.assertEqual((met.file, met.founders), ("f", {"s1r1": "f"}))
@@ -73,14 +73,14 @@ class ReleasedHelloTests(SynchronousTestCase):
     def test_clients(self) -> None:
         """The release's clients hear whom they have reached, and whether it leads."""
         for purpose in ("client", "supervisor"):
-            met, _, first = self.shake(self.old, hello, purpose)
+            met, _, first = self.shake(self.old, handshake, purpose)
 
             self.assertEqual((met.replica, met.group, met.leads), ("s1r1", "s1", True))
             self.assertNotIn("founders", msgspec.json.decode(first)["hello"])
 
     def test_versions(self) -> None:
         """Each side knows which version the other speaks."""
-        met, _, _ = self.shake(hello, self.old, "client")
-        _, dialled_by, _ = self.shake(self.old, hello, "client")
+        met, _, _ = self.shake(handshake, self.old, "client")
+        _, dialled_by, _ = self.shake(self.old, handshake, "client")
 
         self.assertEqual((met.speaks, dialled_by.speaks), (versions.FIRST,) * 2)

@@ -16,14 +16,15 @@ from typing import Any, Final
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.consensus.messages import Entry, HardState
-from cartnet.shop import carts, state
-from cartnet.shop.machine import machine_for
-from cartnet.simulator import release
-from cartnet.storage import digest
-from cartnet.storage.storage import Write
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.messages import Entry, HardState
+from cartnet.replication.storage import digest
+from cartnet.replication.storage.storage import Write
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.machines import state
+from cartnet.verification.simulator import release
 from tests import TIMES, released
-from tests.storage.doubles import InlineDisk, sqlite, storage
+from tests.replication.storage.doubles import InlineDisk, sqlite, storage
 
 ENTRIES: Final = 600
 

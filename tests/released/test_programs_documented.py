@@ -9,10 +9,10 @@ from typing import Any
 import msgspec
 from typing_extensions import override
 
-from cartnet.console.routes import ROUTES
-from tests.console import test_documented
+from cartnet.web.http.routes import ROUTES
 from tests.released import source
 from tests.released.comparing import differences
+from tests.web import test_documented
 
 
 class ReleasedPageTests(test_documented.DocumentedTests):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.released import LATEST
 from tests.released.conversation import FOLDER, read
 from tests.released.playing import Player

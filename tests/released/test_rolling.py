@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from cartnet import __version__
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.released import LATEST, source
 from tests.released.files import as_then
 from tests.released.stored.history import CONTACT

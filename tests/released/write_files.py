@@ -33,8 +33,8 @@ EXTRA: Final = "chaos = yes\n[timing]\nlog_kept = 20\n"
 
 UNFINISHED: Final = """
 import runpy, sys
-from cartnet.checkout.coordinator import Coordinator
-from cartnet.errors import Refused
+from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.base.errors import Refused
 
 decided = Coordinator._take
 

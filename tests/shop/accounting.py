@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cartnet.seams import Cursor
+from cartnet.base.environment import Cursor
 
 
 def assert_conserved(cursor: Cursor) -> None:

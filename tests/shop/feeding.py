@@ -9,16 +9,23 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from cartnet import versions
-from cartnet.shop import carts, state
-from cartnet.shop.answers import Answer
-from cartnet.shop.commands import Command, CreateAccount, Found, OpenSession, Stamped
-from cartnet.shop.inventory_commands import SetOperatorPassword
-from cartnet.shop.layout import create
-from cartnet.shop.machine import machine_for
-from cartnet.shop.tables import Tables
-from cartnet.storage import applying
-from cartnet.topology.groups import Kind
+from cartnet.base import versions
+from cartnet.replication.cluster.topology import Kind
+from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.storage import apply as applying
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.machines import state
+from cartnet.shop.machines.commands import (
+    Command,
+    CreateAccount,
+    Found,
+    OpenSession,
+    Stamped,
+)
+from cartnet.shop.machines.inventory_commands import SetOperatorPassword
+from cartnet.shop.machines.results import Answer
 
 T = TypeVar("T")
 

@@ -21,7 +21,7 @@ from twisted.internet.task import LoopingCall
 from twisted.protocols.basic import LineOnlyReceiver
 from typing_extensions import override
 
-from cartnet.simulator.world import Host, World
+from cartnet.verification.simulator.world import Host, World
 
 NAMES = {"a": "10.0.0.1:5000", "b": "10.0.0.2:5000", "c": "10.0.0.3:5000"}
 

@@ -14,10 +14,10 @@ from typing import Any
 
 from typing_extensions import override
 
-from cartnet.simulator.disk import Speed
-from cartnet.simulator.options import Options
-from cartnet.simulator.run import Outcome, Run
-from cartnet.workload.history import Operation
+from cartnet.verification.simulator.disk import Speed
+from cartnet.verification.simulator.options import Options
+from cartnet.verification.simulator.run import Outcome, Run
+from cartnet.verification.workload.history import Operation
 
 WAIT_SECONDS_MAX = 20.0
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from cartnet.simulator.options import draw
-from cartnet.simulator.run import Outcome, Run
-from cartnet.workload.findings import Tally
+from cartnet.verification.simulator.options import draw
+from cartnet.verification.simulator.run import Outcome, Run
+from cartnet.verification.workload.findings import Tally
 
 MINUTES = 0.1
 SEEDS_MAX = 20

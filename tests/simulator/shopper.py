@@ -9,9 +9,9 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.internet.task import deferLater
 
-from cartnet.client.group import GroupClient
-from cartnet.errors import Refused
-from cartnet.seams import Seams
+from cartnet.base.environment import Seams
+from cartnet.base.errors import Refused
+from cartnet.replication.client.group import GroupClient
 
 TRY_AGAIN = frozenset({"unavailable", "timeout", "internal", "overloaded"})
 

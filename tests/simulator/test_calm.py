@@ -10,9 +10,9 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import LoopingCall
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.options import OPERATOR_PASSWORD
+from cartnet.base.errors import Refused
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 
 WATCHED_SECONDS: Final = 30
 """For so long partial cuts stay, and somebody looks."""

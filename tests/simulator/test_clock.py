@@ -5,8 +5,8 @@ from __future__ import annotations
 from twisted.internet.task import LoopingCall
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.clock import HostClock, SimulatedClock
-from cartnet.simulator.process import Process
+from cartnet.verification.simulator.clock import HostClock, SimulatedClock
+from cartnet.verification.simulator.process import Process
 
 
 class SimulatedClockTests(SynchronousTestCase):

@@ -9,8 +9,8 @@ import msgspec
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.simulator.cluster import SimulatedCluster
+from cartnet.base.errors import Refused
+from cartnet.verification.simulator.cluster import SimulatedCluster
 from tests.simulator.shopper import Shopper
 
 

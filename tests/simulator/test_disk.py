@@ -9,11 +9,11 @@ from typing import Any
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.seams import Worker
-from cartnet.simulator.disk import Killed
-from cartnet.simulator.faults.hooks import Hooks
-from cartnet.simulator.world import World
-from cartnet.workload.findings import Incorrect
+from cartnet.base.environment import Worker
+from cartnet.verification.simulator.disk import Killed
+from cartnet.verification.simulator.faults.hooks import Hooks
+from cartnet.verification.simulator.world import World
+from cartnet.verification.workload.findings import Incorrect
 
 PATH = Path("db/s1r0.db")
 

@@ -7,9 +7,9 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.simulator.cluster import SMALL, SimulatedCluster
-from cartnet.storage import journal
+from cartnet.base.errors import Refused
+from cartnet.replication.storage import journal
+from cartnet.verification.simulator.cluster import SMALL, SimulatedCluster
 
 GROUP_OF_TWO = SMALL.replace(" 10.0.2.3:7105", "")
 

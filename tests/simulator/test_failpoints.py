@@ -9,15 +9,19 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.replica import flushing
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.disk import Speed
-from cartnet.simulator.faults.disks import Disks
-from cartnet.simulator.faults.failpoints import FAILPOINTS, Failpoint, Failpoints
-from cartnet.simulator.faults.victims import Victims
-from cartnet.simulator.options import draw
-from cartnet.simulator.run import Run
-from cartnet.workload.findings import Tally
+from cartnet.replication.replica import flush_schedule
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.disk import Speed
+from cartnet.verification.simulator.faults.disks import Disks
+from cartnet.verification.simulator.faults.failpoints import (
+    FAILPOINTS,
+    Failpoint,
+    Failpoints,
+)
+from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.simulator.options import draw
+from cartnet.verification.simulator.run import Run
+from cartnet.verification.workload.findings import Tally
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -166,7 +170,7 @@ class FailpointTests(SynchronousTestCase):
 
     def tour(self, *points: Any) -> None:
         # Or a checkout empties its cart before any table has held its lines.
-        self.patch(flushing, "UNFLUSHED_TICKS_MAX", 1)
+        self.patch(flush_schedule, "UNFLUSHED_TICKS_MAX", 1)
         tour = Tour(points)
         outcome = tour.run(0)
 

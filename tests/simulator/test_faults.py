@@ -8,10 +8,10 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.replica import gate
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.options import OPERATOR_PASSWORD
+from cartnet.base.errors import Refused
+from cartnet.replication.replica import fault_gate
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 from tests.simulator.running import assert_reached
 
 FAILOVER_SECONDS_MAX = 0.6 + 2 * 0.1 + 0.1 + 0.3
@@ -45,7 +45,7 @@ class FaultTests(SynchronousTestCase):
 
         return self.cluster.run_until(led, seconds_max=seconds_max)
 
-    def inject(self, fault: gate.Fault, name: str) -> None:
+    def inject(self, fault: fault_gate.Fault, name: str) -> None:
         self.cluster.replicas[name].gate.inject(fault)
 
     def deposed(self, name: str) -> bool:
@@ -208,7 +208,7 @@ class FaultTests(SynchronousTestCase):
     def test_faults_end_by_themselves(self) -> None:
         """A pause and an isolation that nobody ends are over after a time."""
         seconds_max = 20.0
-        self.patch(gate, "FAULT_SECONDS_MAX", seconds_max)
+        self.patch(fault_gate, "FAULT_SECONDS_MAX", seconds_max)
         self.inject("pause", "s1r1")
         self.inject("isolate", "s1r2")
         self.cluster.run_for(seconds_max - 1)

@@ -8,9 +8,9 @@ from typing import Final
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.network import Link
-from cartnet.storage import owner
+from cartnet.replication.storage import owner
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.network import Link
 
 BIRTHS: Final = 24
 STEPS: Final = 60

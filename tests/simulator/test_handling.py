@@ -6,9 +6,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from cartnet.simulator.checks.handling import check_ends
-from cartnet.simulator.checks.order_book import Bought, EventBook, OrderBook, OrdersBook
-from cartnet.workload.findings import Incorrect, Tally
+from cartnet.verification.simulator.checks.order_history import check_ends
+from cartnet.verification.simulator.checks.order_model import (
+    Bought,
+    EventBook,
+    OrderBook,
+    OrdersBook,
+)
+from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 def test_cancelled_after_an_upgrade():

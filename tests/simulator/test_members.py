@@ -8,16 +8,16 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.consensus.raft import Raft
-from cartnet.errors import Refused
-from cartnet.shop.machine import machine_for
-from cartnet.simulator.checks.verdict import Checks
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.options import draw
-from cartnet.storage.owner import StartError
-from cartnet.storage.recovering import take_over
-from cartnet.topology.groups import group_of_addresses
-from cartnet.workload.findings import Tally
+from cartnet.base.errors import Refused
+from cartnet.replication.cluster.topology import group_of_addresses
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.storage.owner import StartError
+from cartnet.replication.storage.recovery import take_over
+from cartnet.verification.simulator.checks.verdict import Checks
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.options import draw
+from cartnet.verification.workload.findings import Tally
 from tests.simulator.running import assert_reached
 
 A, B, C, D, E = (f"it{place}" for place in range(5))

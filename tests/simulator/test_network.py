@@ -14,8 +14,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.simulator.network import Link
-from cartnet.simulator.world import World
+from cartnet.verification.simulator.network import Link
+from cartnet.verification.simulator.world import World
 
 pytestmark = pytest.mark.standard
 

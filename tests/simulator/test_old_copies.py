@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.faults.links import MESSAGE
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.faults.links import MESSAGE
 from tests.simulator.running import assert_reached
 from tests.simulator.shopper import Shopper
 

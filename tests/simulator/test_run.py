@@ -14,11 +14,11 @@ from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
 import cartnet
-from cartnet.simulator.checks import settling
-from cartnet.simulator.options import FAULTS, draw
-from cartnet.simulator.run import RARE, Run
-from cartnet.topology.shop import Terms
-from cartnet.workload.findings import Incorrect, Stuck
+from cartnet.config.shop import Terms
+from cartnet.verification.simulator.checks import convergence
+from cartnet.verification.simulator.options import FAULTS, draw
+from cartnet.verification.simulator.run import RARE, Run
+from cartnet.verification.workload.findings import Incorrect, Stuck
 from tests.released import RELEASES, source
 from tests.simulator.processes import said
 from tests.simulator.profiles import DEFAULTS, ScriptedRun
@@ -106,7 +106,7 @@ class RunTests(SynchronousTestCase):
         def check_out_last(line: str) -> None:
             if "customers find out" in line:
                 order = run.call("checkout").answer
-                orders.append((order["status"], settling.held(run.cluster)))
+                orders.append((order["status"], convergence.held(run.cluster)))
 
         options = replace(DEFAULTS, users=1, terms=Terms(payment_seconds=10))
         run = ScriptedRun(1, options, fill_cart, check_out_last)

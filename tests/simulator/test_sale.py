@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.topology.shop import Terms
+from cartnet.config.shop import Terms
 from tests.simulator.running import assert_reached
 
 

@@ -9,13 +9,13 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.calls.tokens import hashed
-from cartnet.consensus.timing import DISK_STALL_SECONDS
-from cartnet.errors import Refused
-from cartnet.limits import HAND_OVER_SECONDS_MAX, SESSION_SECONDS_MAX
-from cartnet.shop import carts
-from cartnet.simulator.cluster import SMALL, SimulatedCluster
-from cartnet.storage import digest
+from cartnet.base.errors import Refused
+from cartnet.base.limits import HAND_OVER_SECONDS_MAX, SESSION_SECONDS_MAX
+from cartnet.replication.raft.timing import DISK_STALL_SECONDS
+from cartnet.replication.storage import digest
+from cartnet.shop.accounts.session_tokens import hashed
+from cartnet.shop.carts import rules as carts
+from cartnet.verification.simulator.cluster import SMALL, SimulatedCluster
 from tests.simulator.running import assert_reached
 from tests.simulator.shopper import Shopper
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.limits import FIRST_RECOUNT_APART_SECONDS, FIRST_RECOUNT_SECONDS
-from cartnet.replica import scrubber
-from cartnet.replica.membership import Membership
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.storage.owner import StartError
+from cartnet.base.limits import FIRST_RECOUNT_APART_SECONDS, FIRST_RECOUNT_SECONDS
+from cartnet.replication.replica import scrubber
+from cartnet.replication.replica.config import Membership
+from cartnet.replication.storage.owner import StartError
+from cartnet.verification.simulator.cluster import SimulatedCluster
 from tests.simulator.running import assert_reached
 
 NAMES = ("it0", "it1", "it2")

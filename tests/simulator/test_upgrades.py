@@ -6,11 +6,11 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet import versions
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.faults.rollout import Rollout
-from cartnet.simulator.release import load
-from cartnet.workload.findings import Tally
+from cartnet.base import versions
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.faults.rollout import Rollout
+from cartnet.verification.simulator.release import load
+from cartnet.verification.workload.findings import Tally
 from tests.released import source
 from tests.simulator.shopper import Shopper
 

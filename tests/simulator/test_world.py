@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.world import EPOCH, World
+from cartnet.verification.simulator.world import EPOCH, World
 from tests.simulator import echoes
 from tests.simulator.processes import said
 

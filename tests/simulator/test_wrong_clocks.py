@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet import versions
-from cartnet.limits import AHEAD_LOOK_SECONDS, KEY_SECONDS_MAX
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.simulator.world import EPOCH
+from cartnet.base import versions
+from cartnet.base.limits import AHEAD_LOOK_SECONDS, KEY_SECONDS_MAX
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.world import EPOCH
 from tests.simulator.shopper import Shopper
 
 DAY = 86_400.0

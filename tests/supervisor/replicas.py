@@ -15,17 +15,17 @@ from twisted.logger import Logger
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
-from cartnet import versions
-from cartnet.errors import Refused
-from cartnet.replica.gate import Gate
-from cartnet.replica.status import Lag, Status
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.config.configuration import Configuration
+from cartnet.config.placement import Plan
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.topology import Topology, group_of_addresses
+from cartnet.replication.replica.fault_gate import Gate
+from cartnet.replication.replica.status import Lag, Status
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.in_process import InProcess
-from cartnet.supervisor.seating import Seating
-from cartnet.topology.book import Book
-from cartnet.topology.configuration import Configuration
-from cartnet.topology.groups import Topology, group_of_addresses
-from cartnet.topology.placement import Plan
+from cartnet.supervisor.membership_admin import Seating
 
 
 def topology() -> Topology:

@@ -14,7 +14,7 @@ from twisted.logger import Logger, capturedLogs
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
-from cartnet.errors import Refused
+from cartnet.base.errors import Refused
 from cartnet.supervisor import child
 from cartnet.supervisor.child_processes import ChildProcesses
 from cartnet.supervisor.lifeline import STARTED_FD, SUPERVISED

@@ -9,8 +9,8 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.limits import STATUS_SECONDS_MAX, SUPERVISE_REPLY_SECONDS
+from cartnet.base.errors import Refused
+from cartnet.base.limits import STATUS_SECONDS_MAX, SUPERVISE_REPLY_SECONDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 

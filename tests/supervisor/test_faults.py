@@ -9,9 +9,9 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.limits import STATUS_SECONDS_MAX, TRANSFER_SECONDS_MAX
-from cartnet.replica.gate import FAULTS, Fault
+from cartnet.base.errors import Refused
+from cartnet.base.limits import STATUS_SECONDS_MAX, TRANSFER_SECONDS_MAX
+from cartnet.replication.replica.fault_gate import FAULTS, Fault
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 

@@ -10,8 +10,8 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.limits import (
+from cartnet.base.errors import Refused
+from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
     REOPEN_SECONDS_MAX,
     REOPEN_SECONDS_MIN,

@@ -6,12 +6,12 @@ from typing import Any
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.errors import Refused
-from cartnet.supervisor.seating import Changed, Seating, warn_of_other_members
-from cartnet.topology.book import Book
-from cartnet.topology.groups import place_of
-from cartnet.topology.placement import Plan
-from tests.topology.test_book import configured, seats
+from cartnet.base.errors import Refused
+from cartnet.config.placement import Plan
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.topology import place_of
+from cartnet.supervisor.membership_admin import Changed, Seating, warn_of_other_members
+from tests.replication.cluster.test_membership_view import configured, seats
 
 
 class Leader:

@@ -18,7 +18,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
-from cartnet import versions
+from cartnet.base import versions
 from tests.system.customers import PASSWORD, Customer
 from tests.system.lines import Admin, Line, Lost, Refused, tokens_in
 from tests.system.shoppers import Crowd

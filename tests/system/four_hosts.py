@@ -19,11 +19,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from cartnet.errors import Refused
-from cartnet.outside import outside
-from cartnet.roles import group_clients, secured
+from cartnet.base.errors import Refused
+from cartnet.config.configuration import load
+from cartnet.server.roles import group_clients, secured
+from cartnet.server.system_environment import outside
 from cartnet.tools.certificates import make
-from cartnet.topology.configuration import load
 from tests.system.clusters import Cluster
 from tests.system.storm.namespaces import (
     HOSTS,

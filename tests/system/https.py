@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+from tests.replication.rpc.tls.authorities import Issued, root, trust
 from tests.system.clusters import Cluster, free_ports
 from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
-from tests.transport.authorities import Issued, root, trust
 
 SINGLE = {"lb": 1, "s1": 1, "it": 1}
 NGINX = shutil.which("nginx", path=f"{os.environ['PATH']}{os.pathsep}/usr/sbin")

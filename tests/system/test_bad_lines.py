@@ -8,7 +8,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.limits import LINE_BYTES_MAX
+from cartnet.base.limits import LINE_BYTES_MAX
 from tests.system.clusters import Cluster, running
 from tests.system.customers import Customer
 from tests.system.lines import Line, Lost, Refused

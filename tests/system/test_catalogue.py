@@ -10,7 +10,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.limits import CATALOGUE_ITEMS_MAX, STAGED_ITEMS_MAX
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX, STAGED_ITEMS_MAX
 from tests.system.clusters import Cluster, running
 from tests.system.lines import Line
 from tests.tools.balancers import Balancer

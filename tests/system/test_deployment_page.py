@@ -18,6 +18,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.replication.rpc.tls.authorities import root
 from tests.system.customers import PASSWORD, Customer
 from tests.system.deployment.servers import (
     CHECKOUT,
@@ -30,7 +31,6 @@ from tests.system.deployment.servers import (
 from tests.system.https import NGINX
 from tests.system.machines import connected
 from tests.system.waiting import eventually
-from tests.transport.authorities import root
 
 pytestmark = pytest.mark.skipif(
     not can_make_servers(), reason="making namespaces takes root on Linux"

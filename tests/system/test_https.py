@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.limits import STRANGERS_LINES_PER_MINUTE_MAX
+from cartnet.base.limits import STRANGERS_LINES_PER_MINUTE_MAX
+from tests.replication.rpc.tls.authorities import openssl, root, trust
 from tests.system.clusters import Cluster, running
 from tests.system.https import SINGLE, certify, curl, endpoint
 from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
-from tests.transport.authorities import openssl, root, trust
 
 
 @pytest.fixture

@@ -10,23 +10,23 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.system.clusters import running
 
 OWN = {
-    "lb0": {"cartnet.calls.directory", "cartnet.calls.router"},
-    "s1r0": {"cartnet.calls.shard", "cartnet.checkout.coordinator"},
-    "it0": {"cartnet.calls.inventory"},
+    "lb0": {"cartnet.shop.api.directory_handlers", "cartnet.shop.api.router"},
+    "s1r0": {"cartnet.shop.api.shard_handlers", "cartnet.shop.checkout.coordinator"},
+    "it0": {"cartnet.shop.api.inventory_handlers"},
 }
 
 UNASKED = {
     "autobahn",
-    "cartnet.admin",
-    "cartnet.backups",
-    "cartnet.console",
-    "cartnet.deliveries",
-    "cartnet.front",
-    "cartnet.postgresql",
-    "cartnet.sheets",
-    "cartnet.simulator",
+    "cartnet.ops.admin",
+    "cartnet.ops.backups",
+    "cartnet.web",
+    "cartnet.shop.notifications.delivery",
+    "cartnet.postgres.gateway",
+    "cartnet.postgres",
+    "cartnet.shop.catalogue.spreadsheets",
+    "cartnet.verification.simulator",
     "cartnet.tools",
-    "cartnet.transport.tls",
+    "cartnet.replication.rpc.tls.cluster",
     "klein",
     "twisted.mail",
     "twisted.web",

@@ -6,8 +6,9 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.topology.configuration import ConfigurationError, parse
-from cartnet.topology.effective import to_ini
+from cartnet.config.configuration import parse
+from cartnet.config.printer import to_ini
+from cartnet.config.sections import ConfigurationError
 from tests.system.clusters import free_ports, running
 from tests.system.customers import Customer
 from tests.system.lines import Line, Lost

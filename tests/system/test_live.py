@@ -14,7 +14,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.storage.doubles import sqlite
+from tests.replication.storage.doubles import sqlite
 from tests.system.clusters import Cluster, running
 from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 

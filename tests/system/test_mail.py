@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 from typing_extensions import override
 
-from tests.deliveries.smtp_server import SmtpServer
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
+from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import Cluster, running
 from tests.system.customers import Customer
 from tests.system.test_receivers import SECRET

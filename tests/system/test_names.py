@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.topology.address import join, split
+from cartnet.replication.cluster.address import join, split
 from tests.system import resolver
 from tests.system.clusters import Cluster, running
 from tests.system.customers import Customer

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from cartnet.limits import IMPORT_FILE_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
+from cartnet.base.limits import IMPORT_FILE_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
 from tests.system.clusters import Cluster, free_ports, running
 from tests.system.https import NGINX, SINGLE, certify, curl, nginx, shipped_nginx
 from tests.system.waiting import eventually

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.tools.restoring import restore
-from cartnet.topology.configuration import load
+from cartnet.config.configuration import load
+from cartnet.tools.backup.restore import restore
 from tests.released import FIRST, LATEST, source
 from tests.system.clusters import TROUBLE, Cluster, free_ports
 from tests.system.customers import Customer

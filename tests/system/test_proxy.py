@@ -11,7 +11,7 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.limits import LINE_BYTES_MAX
+from cartnet.base.limits import LINE_BYTES_MAX
 from tests.system.clusters import free_ports
 from tests.system.storm import proxy
 from tests.system.storm.network import CLIENTS, Direction, Weather

@@ -12,11 +12,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.tools import ctl
-from cartnet.tools.balancer import Unproven, connect, secure
+from cartnet.config.configuration import load
+from cartnet.ops import ctl
+from cartnet.ops.errors import ToolError
 from cartnet.tools.certificates import make
-from cartnet.tools.failure import ToolError
-from cartnet.topology.configuration import load
+from cartnet.tools.line_client import Unproven, connect, secure
 from tests.system.clusters import running
 from tests.system.customers import Customer
 from tests.system.waiting import CONDITION_SECONDS_MAX, eventually

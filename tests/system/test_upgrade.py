@@ -9,7 +9,8 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
-from cartnet import __version__, versions
+from cartnet import __version__
+from cartnet.base import versions
 from tests.released import FIRST, LATEST, source
 from tests.system.clusters import Cluster, running
 from tests.system.customers import Customer

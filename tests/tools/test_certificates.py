@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from cartnet.ops.errors import ToolError
 from cartnet.tools.certificates import make
-from cartnet.tools.failure import ToolError
-from tests.transport.authorities import openssl, root, trust
+from tests.replication.rpc.tls.authorities import openssl, root, trust
 
 
 def test_two_authorities(tmp_path: Path) -> None:

@@ -9,10 +9,10 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.storage.database import library
+from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
+from cartnet.replication.storage.database import library
 from cartnet.tools.databases import describe
-from cartnet.tools.failure import ToolError
-from cartnet.topology.configuration import Configuration
 from tests.supervisor.replicas import topology
 
 HASH = "$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHQ$aGFzaGhhc2hoYXNo"

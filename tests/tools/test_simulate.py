@@ -13,11 +13,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.run import Outcome
+from cartnet.ops.option_types import whole
 from cartnet.tools.main import main
-from cartnet.tools.option_types import whole
 from cartnet.tools.simulate import summarize
-from cartnet.workload.findings import Tally
+from cartnet.verification.simulator.run import Outcome
+from cartnet.verification.workload.findings import Tally
 from tests.system.waiting import eventually
 
 

@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from tests import released
-from tests.postgresql import server as postgresql
+from tests.postgres import server as postgresql
 from tests.released.stored.history import History
 from tests.released.stored.record import Record
 from tests.released.stored.shop import ARCHIVE, Shop, shop_in
@@ -24,8 +24,8 @@ DAYS_AGO: Final = 15
 
 UNFINISHED: Final = """
 import runpy, sys
-from cartnet.checkout.coordinator import Coordinator
-from cartnet.errors import Refused
+from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.base.errors import Refused
 
 decided = Coordinator._take
 

@@ -14,7 +14,7 @@ from typing import Any, Final
 from urllib.request import ProxyHandler, Request, build_opener
 from uuid import uuid4
 
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.released import LATEST, clock, source
 from tests.released.files import ask
 from tests.system.clusters import Cluster, free_ports, running

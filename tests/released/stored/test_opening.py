@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from tests.postgresql.server import Server
+from tests.postgres.server import Server
 from tests.released import LATEST, extract, source
 from tests.released.stored.history import CONTACT
 from tests.released.stored.record import Record
@@ -57,7 +57,7 @@ def install(shop: Shop, folder: Path) -> Record:
 def released_tables() -> list[str]:
     """Ask the release for the names of its state machines' tables."""
     code = (
-        "import json; from cartnet.shop.state import TABLES;"
+        "import json; from cartnet.shop.machines.state import TABLES;"
         " print(json.dumps(list(TABLES)))"
     )
     output = subprocess.check_output([sys.executable, "-c", code], cwd=source(LATEST))

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.checks import operations
-from cartnet.simulator.checks.inventory_book import InventoryBook
-from cartnet.simulator.checks.order_book import Bought, OrderBook
-from cartnet.simulator.checks.shard_book import ShardBook
-from cartnet.workload.findings import Incorrect, Tally
-from cartnet.workload.history import History
+from cartnet.verification.simulator.checks import operations
+from cartnet.verification.simulator.checks.inventory_model import InventoryBook
+from cartnet.verification.simulator.checks.order_model import Bought, OrderBook
+from cartnet.verification.simulator.checks.shard_model import ShardBook
+from cartnet.verification.workload.findings import Incorrect, Tally
+from cartnet.verification.workload.history import History
 
 
 class UnheardTests(SynchronousTestCase):

@@ -6,10 +6,10 @@ import sqlite3
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.simulator.checks.replaying import replay
-from cartnet.simulator.checks.truth import Truth
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.workload.findings import Incorrect, Tally
+from cartnet.verification.simulator.checks.replay import replay
+from cartnet.verification.simulator.checks.truth import Truth
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 class ReplayTests(SynchronousTestCase):

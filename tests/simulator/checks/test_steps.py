@@ -7,15 +7,15 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.consensus.messages import Entry, HardState, RequestVoteReply
-from cartnet.consensus.raft import NO_OP
-from cartnet.simulator.checks.truth import Truth
-from cartnet.simulator.checks.verdict import Checks
-from cartnet.simulator.checks.votes import Votes
-from cartnet.simulator.cluster import SimulatedCluster
-from cartnet.storage import journal
-from cartnet.wire.messages import encode_message
-from cartnet.workload.findings import Incorrect, Tally
+from cartnet.replication.raft.messages import Entry, HardState, RequestVoteReply
+from cartnet.replication.raft.raft import NO_OP
+from cartnet.replication.rpc.raft_messages import encode_message
+from cartnet.replication.storage import journal
+from cartnet.verification.simulator.checks.truth import Truth
+from cartnet.verification.simulator.checks.verdict import Checks
+from cartnet.verification.simulator.checks.votes import Votes
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 class StepTests(SynchronousTestCase):

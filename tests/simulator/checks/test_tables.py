@@ -11,14 +11,14 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.shop.layout import create
-from cartnet.shop.machine import Machine, machine_for
-from cartnet.shop.tables import Tables
-from cartnet.simulator.checks import tables
-from cartnet.simulator.checks.directory_book import DirectoryBook
-from cartnet.simulator.checks.inventory_book import InventoryBook
-from cartnet.simulator.checks.shard_book import ShardBook
-from cartnet.workload.findings import Incorrect, Tally
+from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.machine import Machine, machine_for
+from cartnet.replication.objects.tables import Tables
+from cartnet.verification.simulator.checks import tables
+from cartnet.verification.simulator.checks.directory_model import DirectoryBook
+from cartnet.verification.simulator.checks.inventory_model import InventoryBook
+from cartnet.verification.simulator.checks.shard_model import ShardBook
+from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 class Replayed:

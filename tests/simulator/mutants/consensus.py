@@ -6,17 +6,17 @@ from typing import Any
 
 import msgspec
 
-from cartnet.consensus import candidate, leader, quorum, raft
-from cartnet.consensus.candidate import Candidate
-from cartnet.consensus.follower import Follower
-from cartnet.consensus.leader import Leader
-from cartnet.consensus.messages import RequestVoteReply
-from cartnet.consensus.preference import HandOver
-from cartnet.consensus.progress import Progress
-from cartnet.consensus.raft import Raft
-from cartnet.consensus.reads import ConfirmedRead
-from cartnet.replica.formation import Formation
-from cartnet.replica.pending import Reads
+from cartnet.replication.raft import candidate, leader, quorum, raft
+from cartnet.replication.raft.candidate import Candidate
+from cartnet.replication.raft.follower import Follower
+from cartnet.replication.raft.leader import Leader
+from cartnet.replication.raft.messages import RequestVoteReply
+from cartnet.replication.raft.preference import HandOver
+from cartnet.replication.raft.progress import Progress
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.raft.reads import ConfirmedRead
+from cartnet.replication.replica.bootstrap import Formation
+from cartnet.replication.replica.pending import Reads
 from tests.simulator.mutants.mutant import Replace, mutant
 
 

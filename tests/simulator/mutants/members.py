@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from cartnet.consensus.candidate import _Campaign
-from cartnet.consensus.leader import Leader
-from cartnet.consensus.quorum import reached_by_majority
-from cartnet.consensus.raft import Raft
-from cartnet.consensus.rosters import Rosters
-from cartnet.replica.changing import Changing
-from cartnet.storage import storage
+from cartnet.replication.raft.candidate import _Campaign
+from cartnet.replication.raft.configurations import Rosters
+from cartnet.replication.raft.leader import Leader
+from cartnet.replication.raft.quorum import reached_by_majority
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.replica.reconfiguration import Changing
+from cartnet.replication.storage import storage
 from tests.simulator.mutants.mutant import Replace, mutant
 
 

@@ -7,11 +7,14 @@ from typing import Any
 
 import msgspec
 
-from cartnet.calls.rights import Rights
-from cartnet.checkout.coordinator import Coordinator
-from cartnet.errors import Refused
-from cartnet.shop import feed, fulfilment, orders, state, takings
-from cartnet.shop.inventory_commands import TakeBack
+from cartnet.base.errors import Refused
+from cartnet.shop.accounts.rights import Rights
+from cartnet.shop.checkout import allocation
+from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.shop.machines import state
+from cartnet.shop.machines.inventory_commands import TakeBack
+from cartnet.shop.orders import feed_offsets, fulfilment
+from cartnet.shop.orders import rules as orders
 from tests.simulator.mutants.mutant import Replace, mutant
 
 changed = msgspec.structs.replace
@@ -25,7 +28,7 @@ def _(replace: Replace) -> None:
             tables.remove(known)
         return former(tables, index, now, command)
 
-    former = replace(takings, "take_back", take_back)
+    former = replace(allocation, "take_back", take_back)
 
 
 @mutant("M93", "an order's time is over when the replica's own clock says so")
@@ -68,7 +71,7 @@ def _(replace: Replace) -> None:
             tables.put(changed(known, events=known.events - 1))
         return former(tables, command)
 
-    former = replace(feed, "place", place)
+    former = replace(feed_offsets, "place", place)
 
 
 @mutant("M97", "who has read a part of some places at once goes on behind all of them")
@@ -81,7 +84,7 @@ def _(replace: Replace) -> None:
                 place = each.place
         return former(tables, place, limit)
 
-    former = replace(feed, "parts", parts)
+    former = replace(feed_offsets, "parts", parts)
 
 
 @mutant("M98", "what was paid too late is nobody's to pay back")
@@ -119,7 +122,7 @@ def _(replace: Replace) -> None:
     def number(tables: Any) -> int:
         return (former(tables) + 1) // 2
 
-    former = replace(takings, "_number", number)
+    former = replace(allocation, "_number", number)
 
 
 @mutant("M102", "an event shows its order as it is, not as it was")

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from cartnet.simulator.disk import Speed
-from cartnet.topology.shop import Terms
+from cartnet.config.shop import Terms
+from cartnet.verification.simulator.disk import Speed
 from tests.simulator.mutants import scripts
 from tests.simulator.profiles import Profile, random_faults, scripted
 

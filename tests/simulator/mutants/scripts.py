@@ -13,12 +13,12 @@ from typing import Any
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import deferLater
 
-from cartnet import versions
-from cartnet.consensus.raft import Raft
-from cartnet.errors import Refused
-from cartnet.simulator.faults.disks import WRITES
-from cartnet.simulator.faults.replays import Replays
-from cartnet.simulator.faults.victims import Victims
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.replication.raft.raft import Raft
+from cartnet.verification.simulator.faults.disks import WRITES
+from cartnet.verification.simulator.faults.replays import Replays
+from cartnet.verification.simulator.faults.victims import Victims
 from tests.simulator.profiles import NotReached, ScriptedRun
 
 SHARD = "s1"

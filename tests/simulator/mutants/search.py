@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from cartnet.simulator.run import Outcome
+from cartnet.verification.simulator.run import Outcome
 from tests.simulator.mutants import (
     consensus,
     members,

@@ -7,25 +7,27 @@ from typing import Any
 
 import msgspec
 
-from cartnet.calls import account_calls, catalogue_feed, logins, shard
-from cartnet.calls.catalogue import Catalogue
-from cartnet.calls.catalogue_routes import CatalogueRoutes
-from cartnet.calls.homes import Homes
-from cartnet.calls.passwords import Passwords
-from cartnet.calls.routing import Routing
-from cartnet.calls.throttle import LoginFailures
-from cartnet.checkout import coordinator
-from cartnet.checkout.coordinator import Coordinator
-from cartnet.checkout.saga import Checkout
-from cartnet.client.link import Link
-from cartnet.client.outcome import Outcome
-from cartnet.client.watch import Watch
-from cartnet.errors import Refused
-from cartnet.replica.changing import Changing
-from cartnet.replica.pending import Proposals
-from cartnet.replica.replica import Replica
-from cartnet.shop.answers import Refusal
-from cartnet.shop.commands import OutOfStock, Shortage, Taken
+from cartnet.base.errors import Refused
+from cartnet.replication.client.link import Link
+from cartnet.replication.client.outcome import Outcome
+from cartnet.replication.client.watch import Watch
+from cartnet.replication.replica.pending import Proposals
+from cartnet.replication.replica.reconfiguration import Changing
+from cartnet.replication.replica.replica import Replica
+from cartnet.shop.accounts import handlers, logins
+from cartnet.shop.accounts.passwords import Passwords
+from cartnet.shop.accounts.shard_locator import Homes
+from cartnet.shop.api import shard_handlers as shard
+from cartnet.shop.api.forwarder import Routing
+from cartnet.shop.api.throttle import LoginFailures
+from cartnet.shop.catalogue import cache_feed
+from cartnet.shop.catalogue.cache import Catalogue
+from cartnet.shop.catalogue.routes import CatalogueRoutes
+from cartnet.shop.checkout import coordinator
+from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.shop.checkout.saga import Checkout
+from cartnet.shop.machines.commands import OutOfStock, Shortage, Taken
+from cartnet.shop.machines.results import Refusal
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -100,7 +102,7 @@ def _(replace: Replace) -> None:
         former(self, event)
         former(self, event)
 
-    former = replace(catalogue_feed._Watcher, "_send", send)
+    former = replace(cache_feed._Watcher, "_send", send)
 
 
 @mutant("M47", "a feed that is lost is not resumed elsewhere")
@@ -219,7 +221,7 @@ def _(replace: Replace) -> None:
     def create(**command: Any) -> Any:
         return former(**{**command, "key": None})
 
-    former = replace(account_calls, "CreateAccount", create)
+    former = replace(handlers, "CreateAccount", create)
 
 
 @mutant("M74", "a replica that has lost its file is never counted again")

@@ -7,20 +7,16 @@ from typing import Any
 
 import msgspec
 
-from cartnet.shop import (
-    accounts,
-    carts,
-    catalogue,
-    directory,
-    group,
-    importing,
-    inventory,
-    keys,
-    orders,
-    state,
-    takings,
-)
-from cartnet.shop.answers import AccountCreated, SessionClosed
+from cartnet.replication.objects import group
+from cartnet.shop.accounts import directory
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.catalogue import imports
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.checkout import allocation
+from cartnet.shop.machines import idempotency, inventory, state
+from cartnet.shop.machines.results import AccountCreated, SessionClosed
+from cartnet.shop.orders import rules as orders
 from tests.simulator.mutants.mutant import Replace, mutant
 
 changed = msgspec.structs.replace
@@ -30,12 +26,12 @@ changed = msgspec.structs.replace
 def _(replace: Replace) -> None:
     def decided(tables: Any, group_id: str, order_index: int) -> Any:
         decision = former(tables, group_id, order_index)
-        if isinstance(decision, takings.Taken):
+        if isinstance(decision, allocation.Taken):
             sold = [(line.item, line.quantity) for line in decision.lines]
             catalogue.sell(tables, catalogue.revision(tables), sold)
         return decision
 
-    former = replace(takings, "_decided", decided)
+    former = replace(allocation, "_decided", decided)
 
 
 @mutant("M9", "log time is what the replica's own clock has when it applies an entry")
@@ -80,7 +76,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M31", "keys are forgotten at once")
 def _(replace: Replace) -> None:
-    replace(keys, "recall", lambda tables, keyed, now: None)
+    replace(idempotency, "recall", lambda tables, keyed, now: None)
 
 
 @mutant("M32", "what a removal takes out of stock is not in the books")
@@ -97,7 +93,7 @@ def _(replace: Replace) -> None:
     def judge(tables: Any, now: int, take: Any) -> Any:
         return former(tables, now, changed(take, expected_total=None))
 
-    former = replace(takings, "_judge", judge)
+    former = replace(allocation, "_judge", judge)
 
 
 @mutant("M34", "a cart is written to while its checkout is not decided")
@@ -145,11 +141,11 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def judge(tables: Any, now: int, take: Any) -> Any:
         decision = former(tables, now, take)
-        if isinstance(decision, takings.Taken):
+        if isinstance(decision, allocation.Taken):
             return changed(decision, total=decision.total + 1)
         return decision
 
-    former = replace(takings, "_judge", judge)
+    former = replace(allocation, "_judge", judge)
 
 
 @mutant("M59", "a line of nothing stays in its cart")
@@ -186,7 +182,7 @@ def _(replace: Replace) -> None:
             keyed = changed(keyed, call=key.call, arguments=key.arguments)
         return former(tables, keyed, now)
 
-    former = replace(keys, "recall", recall)
+    former = replace(idempotency, "recall", recall)
 
 
 @mutant("M73", "a session that was ended goes on")
@@ -198,11 +194,11 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def recall(tables: Any, keyed: Any, now: int) -> Any:
         recalled = former(tables, keyed, now)
-        if isinstance(recalled, keys.Remembered):
+        if isinstance(recalled, idempotency.Remembered):
             return changed(recalled, refusal=None)
         return recalled
 
-    former = replace(keys, "recall", recall)
+    former = replace(idempotency, "recall", recall)
 
 
 @mutant("M77", "what is sold leaves stock with the log's next entry")
@@ -251,4 +247,4 @@ def _(replace: Replace) -> None:
 
 @mutant("M105", "a catalogue that comes in as a whole counts without its last part")
 def _(replace: Replace) -> None:
-    former = replace(importing, "_items_of", lambda staged: former(staged[:-1]))
+    former = replace(imports, "_items_of", lambda staged: former(staged[:-1]))

@@ -10,15 +10,15 @@ from typing import Any
 import msgspec
 from twisted.internet.defer import succeed
 
-from cartnet.replica.driver import Driver
-from cartnet.shop import keys
-from cartnet.shop.layout import LAYOUTS
-from cartnet.shop.tables import NotInMemory, Tables
-from cartnet.storage import digest, journal, owner, schema, storage
-from cartnet.storage.digest import Comparison
-from cartnet.storage.storage import Storage
-from cartnet.storage.syncs import SyncFailed
-from cartnet.storage.transaction import Writer, WriterJob
+from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.objects.tables import NotInMemory, Tables
+from cartnet.replication.replica.driver import Driver
+from cartnet.replication.storage import digest, journal, owner, schema, storage
+from cartnet.replication.storage.digest import Comparison
+from cartnet.replication.storage.storage import Storage
+from cartnet.replication.storage.syncs import SyncFailed
+from cartnet.replication.storage.transaction import Writer, WriterJob
+from cartnet.shop.machines import idempotency
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -183,7 +183,7 @@ def _(replace: Replace) -> None:
             return None
         return former(tables, keyed, now)
 
-    former = replace(keys, "recall", recall)
+    former = replace(idempotency, "recall", recall)
 
 
 @mutant("M111", "the tables of a recorded digest have one entry more than it says")

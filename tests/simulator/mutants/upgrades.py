@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from cartnet import versions
-from cartnet.calls import shard
-from cartnet.replica import snapshots
-from cartnet.replica.upgrading import Upgrading
-from cartnet.shop.commands import BeginCheckout
-from cartnet.shop.tables import Tables
-from cartnet.storage import applying, digest, schema
-from cartnet.storage.storage import Storage
+from cartnet.base import versions
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica import snapshots
+from cartnet.replication.replica.version_upgrade import Upgrading
+from cartnet.replication.storage import apply, digest, schema
+from cartnet.replication.storage.storage import Storage
+from cartnet.shop.api import shard_handlers
+from cartnet.shop.machines.commands import BeginCheckout
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -19,7 +19,7 @@ from tests.simulator.mutants.mutant import Replace, mutant
 def _(replace: Replace) -> None:
     def recover(self: Any, writer: Any) -> Any:
         recovered = former(self, writer)
-        applying.upgrade(writer.tables, versions.NEWEST)
+        apply.upgrade(writer.tables, versions.NEWEST)
         writer.tables.flush()
         digest.save(writer.cursor, writer.tables)
         schema.keep(writer.cursor)
@@ -39,7 +39,7 @@ class Outspoken(BeginCheckout, frozen=True, omit_defaults=False, tag="begin_chec
 
 @mutant("M85", "a command names new fields before its group knows them")
 def _(replace: Replace) -> None:
-    replace(shard, "BeginCheckout", Outspoken)
+    replace(shard_handlers, "BeginCheckout", Outspoken)
 
 
 @mutant("M86", "a member of the former release is let in after the upgrade")

@@ -10,8 +10,8 @@ import runpy
 import sys
 from typing import TYPE_CHECKING, Final
 
-from cartnet.outside import SocketNetwork
-from cartnet.topology.address import join, split
+from cartnet.replication.cluster.address import join, split
+from cartnet.server.system_environment import SocketNetwork
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IStreamClientEndpoint

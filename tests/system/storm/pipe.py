@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from typing_extensions import override
 
-from cartnet.limits import LINE_BYTES_MAX
+from cartnet.base.limits import LINE_BYTES_MAX
 
 if TYPE_CHECKING:
     from tests.system.storm.network import Direction, Weather

@@ -21,13 +21,7 @@ from typing import Any, Final
 
 from tests.system.clusters import free_ports
 from tests.system.storm import detour
-from tests.system.storm.network import (
-    CLIENTS,
-    OUTSIDE,
-    Damage,
-    Direction,
-    Weather,
-)
+from tests.system.storm.network import CLIENTS, OUTSIDE, Damage, Direction, Weather
 from tests.system.storm.pipe import End, Pipe
 
 LAST_SECONDS: Final = 0.05

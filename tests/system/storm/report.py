@@ -10,13 +10,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Final
 
-from tests.system.storm.attempts import (
-    ANSWERED,
-    LOST,
-    NOTED_SECONDS,
-    Attempt,
-    Record,
-)
+from tests.system.storm.attempts import ANSWERED, LOST, NOTED_SECONDS, Attempt, Record
 from tests.system.storm.outages import Outages, Window
 from tests.system.storm.verdict import AWAY, Verdict
 from tests.system.storm.yardstick import Machine

@@ -7,7 +7,7 @@ import re
 from functools import partial
 from typing import Any, Final
 
-from cartnet import versions
+from cartnet.base import versions
 from tests.system.clusters import Cluster
 from tests.system.lines import Line, Lost, Refused
 from tests.system.waiting import eventually

@@ -12,7 +12,7 @@ from random import Random
 from typing import Final
 
 from cartnet import __version__
-from cartnet.limits import RECOUNT_SECONDS
+from cartnet.base.limits import RECOUNT_SECONDS
 from tests.released import FIRST, FORMATS, source
 from tests.system.clusters import Cluster, running
 from tests.system.storm.judge import Judge

@@ -1,5 +1,5 @@
 // What people mean by what they type or paste. Numbers are read as those of files are
-// (cartnet/sheets/money.py), but never rounded: whoever types can be asked again.
+// (cartnet/shop/catalogue/spreadsheets/money.py), but never rounded: whoever types can be asked again.
 
 const UNSEEN = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 const DIGIT = /\p{Nd}/u;

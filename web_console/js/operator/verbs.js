@@ -1,5 +1,5 @@
 // How the page shows what can be done to a replica. A test holds the names against
-// cartnet/wire/verbs.py.
+// cartnet/shop/api/admin_commands.py.
 
 /** By name, the usual thing first.
  *

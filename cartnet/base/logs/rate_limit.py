@@ -1,0 +1,35 @@
+"""Log lines that anybody can cause: so many a minute, or they wash out all others."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.base.limits import STRANGERS_LINES_PER_MINUTE_MAX
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+
+
+class Ration:
+    """What one port may log of strangers."""
+
+    def __init__(self, logger: Logger, clock: IReactorTime) -> None:
+        self._logger = logger
+        self._clock = clock
+        self._since = clock.seconds()
+        self._count = 0
+
+    def admits(self) -> bool:
+        """Count one more line; say whether it may be logged."""
+        now = self._clock.seconds()
+        if now - self._since >= 60:
+            self._since, self._count = now, 0
+        self._count += 1
+        if self._count == STRANGERS_LINES_PER_MINUTE_MAX + 1:
+            self._logger.warn(
+                "more than {count} lines in a minute about what has changed nothing:"
+                " the others are left out",
+                count=STRANGERS_LINES_PER_MINUTE_MAX,
+            )
+        return self._count <= STRANGERS_LINES_PER_MINUTE_MAX

@@ -1,0 +1,129 @@
+"""``[webhook:...]`` and ``[mail]``: who is told what becomes of orders."""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import re
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, Literal, cast
+
+from cartnet.base.limits import WEBHOOK_SECRET_BYTES_MIN
+from cartnet.replication.cluster.address import is_loopback
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.config.sections import Section
+
+PREFIX: Final = "webhook:"
+CUSTOMERS: Final = "mail to customers"
+OWNER: Final = "mail to the owner"
+"""What the log calls those who are told."""
+
+Tls = Literal["starttls", "tls", "none"]
+
+_PORTS: Final[dict[str, int]] = {"starttls": 587, "tls": 465, "none": 25}
+_ADDRESS: Final = re.compile(r"[!-?A-~]+@[!-?A-~]+")
+_HOST: Final = re.compile(
+    r"[A-Za-z0-9._-]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*"
+)
+"""A name, or an address of either kind; a port has a key of its own."""
+
+
+@dataclass(frozen=True)
+class Webhook:
+    """A program that gets every event by POST."""
+
+    name: str
+    url: str = field(repr=False)
+    secret: bytes = field(repr=False)
+
+
+@dataclass(frozen=True)
+class Mail:
+    """The server that takes mail, and who writes to whom.
+
+    :ivar sender: the address that mail comes from.
+    :ivar owner: who hears of each order that is placed, or None.
+    """
+
+    server: str
+    port: int
+    tls: Tls
+    user: str | None
+    password: str | None = field(repr=False)
+    sender: str
+    owner: str | None
+
+
+def names(webhooks: tuple[Webhook, ...], mail: Mail | None) -> tuple[str, ...]:
+    """Return what the log calls all who are to be told."""
+    hooks = [f"{PREFIX}{webhook.name}" for webhook in webhooks]
+    people = [] if mail is None else [CUSTOMERS, *([OWNER] if mail.owner else [])]
+    return (*hooks, *people)
+
+
+def webhooks_of(sections: Mapping[str, Section]) -> tuple[Webhook, ...]:
+    """Read all webhooks' sections, by name.
+
+    :raises cartnet.config.sections.ConfigurationError: a value is of no use.
+    """
+    return tuple(
+        _webhook(name.removeprefix(PREFIX), sections[name])
+        for name in sorted(sections)
+        if name.startswith(PREFIX)
+    )
+
+
+def _webhook(name: str, section: Section) -> Webhook:
+    url, secret = section.url("url"), section.secret("secret")
+    if url is None:
+        section.refuse("url", "expected https://... or http://...")
+    try:
+        key = base64.b64decode((secret or "").removeprefix("whsec_"), validate=True)
+    except binascii.Error:
+        key = b""
+    if len(key) < WEBHOOK_SECRET_BYTES_MIN:
+        section.refuse(
+            "secret",
+            f"expected {WEBHOOK_SECRET_BYTES_MIN} random bytes or more in Base64, such"
+            " as `openssl rand -base64 32` gives; whsec_ may stand before them",
+        )
+    return Webhook(name, url, key)
+
+
+def mail_of(section: Section) -> Mail | None:
+    """Read the section; None where it names no server.
+
+    :raises cartnet.config.sections.ConfigurationError: a value is of no use.
+    """
+    server = section.text("server", "-")
+    if server == "-":
+        if section.has("from") or section.has("owner"):
+            section.refuse("server", "expected the host that takes the mail")
+        return None
+    if not _HOST.fullmatch(server):
+        section.refuse("server", "expected a host; its port is the key port")
+    tls = section.choice("tls", "starttls", tuple(_PORTS))
+    user, password = section.text("user", "-"), section.secret("password")
+    if (user == "-") != (password is None):
+        section.refuse("password", "expected with user, and not without it")
+    if password is not None and tls == "none" and not is_loopback(server):
+        section.warn("password", "it is sent unencrypted, because tls = none")
+    return Mail(
+        server,
+        section.whole("port", _PORTS[tls], 1, 65_535),
+        cast(Tls, tls),
+        None if user == "-" else user,
+        password,
+        _address(section, "from"),
+        _address(section, "owner") if section.has("owner") else None,
+    )
+
+
+def _address(section: Section, key: str) -> str:
+    address = section.text(key, "-")
+    if not _ADDRESS.fullmatch(address):
+        section.refuse(key, "expected an e-mail address such as shop@example.org")
+    return address

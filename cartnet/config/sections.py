@@ -1,0 +1,369 @@
+"""An ini file's sections, read value by value, with errors that say what to do."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Mapping
+from difflib import get_close_matches
+from pathlib import Path
+from typing import Final, NoReturn
+
+from typing_extensions import override
+
+from cartnet.base.limits import CONFIGURATION_ERROR_CHARACTERS_MAX
+from cartnet.config.ini_text import first_unprintable, likely_mistake, with_line_feeds
+from cartnet.replication.cluster.address import split
+from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.replication.cluster.topology import VACANT
+
+KEYS: Final[dict[str, tuple[str, ...]]] = {
+    "cluster": (
+        "name",
+        "data",
+        "logs",
+        "prefer",
+        "secret",
+        "other_secret",
+        "engine",
+        "tls",
+        "tls_certificate",
+        "tls_key",
+        "tls_authority",
+        "listen",
+    ),
+    "timing": ("heartbeat", "election_timeout", "request_timeout", "log_kept"),
+    "balancer": ("replicas",),
+    "inventory": ("replicas",),
+    "console": ("listen", "metrics_token", "pictures", "proxies"),
+    "admin": ("listen", "password", "chaos"),
+    "operator": ("password",),
+    "shop": (
+        "name",
+        "url",
+        "currency",
+        "decimals",
+        "timezone",
+        "address",
+        "pages",
+        "accept",
+        "guests",
+        "ask",
+        "payment",
+        "payment_minutes",
+        "unpaid_pieces",
+        "payment_url",
+        "payment_text",
+        "shipping",
+        "shipping_free_from",
+        "tax",
+        "idle_minutes",
+        "address_limit",
+        "account_limit",
+    ),
+    "backup": ("folder", "hours", "keep"),
+    "mail": ("server", "port", "tls", "user", "password", "from", "owner"),
+}
+SHARD_KEYS: Final = ("replicas",)
+WEBHOOK_KEYS: Final = ("url", "secret")
+_HEADER: Final = re.compile(r"\[(.+)\]")
+_SHARD_SECTION: Final = re.compile(r"shard:(s[1-9][0-9]{0,5})")
+_WEBHOOK_SECTION: Final = re.compile(r"webhook:[A-Za-z0-9._-]{1,64}")
+_URL: Final = re.compile(r"https?://[!-~]+")
+
+SET: Final = "(set)"
+"""What is shown in place of a secret; never accepted as one."""
+
+SECRET_KEYS: Final = frozenset(
+    {"secret", "other_secret", "password", "metrics_token", "engine"}
+)
+
+_NUMBER: Final = re.compile(r"[0-9]{1,9}(\.[0-9]{1,9})?")
+_TOKEN: Final = re.compile(r"[!-~]+")
+_WHOLE: Final = re.compile(r"[0-9]{1,18}")
+_FLAGS: Final = {
+    "yes": True,
+    "no": False,
+    "true": True,
+    "false": False,
+    "on": True,
+    "off": False,
+    "1": True,
+    "0": False,
+}
+
+
+class ConfigurationError(Exception):
+    """The configuration cannot be used; one line that says where, what and why."""
+
+    @override
+    def __str__(self) -> str:
+        line, half = super().__str__(), CONFIGURATION_ERROR_CHARACTERS_MAX // 2
+        return line if len(line) <= 2 * half else f"{line[:half]} ... {line[-half:]}"
+
+
+def shown(text: str) -> str:
+    """Text as it may stand in a message: escaped where a terminal would obey it."""
+    return text if text.isprintable() else repr(text)
+
+
+def is_url(text: str) -> bool:
+    """Whether a text is an address of the web."""
+    return _URL.fullmatch(text) is not None
+
+
+class Section:
+    """The keys and values of one section.
+
+    Every method raises :class:`ConfigurationError`, which names the file, the section,
+    the key, the value and what was expected.
+
+    :ivar warnings: one line for each value that is accepted but probably a mistake.
+    """
+
+    def __init__(self, source: str, name: str, values: Mapping[str, str]) -> None:
+        self.source = source
+        self.name = name
+        self.warnings: list[str] = []
+        self._values = values
+
+    def warn(self, key: str, problem: str) -> None:
+        """Record a warning about ``key``; its value is not shown."""
+        self.warnings.append(f"{self.source}: [{self.name}] {key}: {problem}")
+
+    def warn_of_mistakes(self, known: tuple[str, ...]) -> None:
+        """Warn of values that have swallowed a comment, quotes or an indented key."""
+        for key, value in self._values.items():
+            if mistake := likely_mistake(value):
+                self.warn(key, mistake)
+            for line in value.split("\n")[1:]:
+                other, equals, _ = line.partition("=")
+                if equals and other.strip() in known:
+                    self.warn(
+                        key,
+                        f"the line with {other.strip()} is indented, so it is part of"
+                        " this value",
+                    )
+
+    def only(self, known: tuple[str, ...]) -> None:
+        """Refuse keys that are not ``known``."""
+        for key in self._values:
+            if key not in known:
+                meant = get_close_matches(key.lower(), known, n=1)
+                hint = f"; did you mean {meant[0]}?" if meant else ""
+                self.refuse(
+                    key, f"unknown key; expected one of {', '.join(known)}{hint}"
+                )
+
+    def refuse(self, key: str, expected: str) -> NoReturn:
+        """Refuse the value of ``key``."""
+        value = repr(self._values[key]) if key in self._values else "(nothing)"
+        # A misspelt key may hold a secret as well as the right one.
+        hides = get_close_matches(key.lower(), SECRET_KEYS) or "://" in value
+        if key in self._values and hides:
+            value = "(not shown)"
+        if mistake := likely_mistake(self._values.get(key, "")):
+            expected += f" ({mistake})"
+        raise ConfigurationError(
+            f"{self.source}: [{self.name}] {shown(key)} = {value}: {expected}"
+        )
+
+    def text(self, key: str, default: str) -> str:
+        """A text of one line, not empty."""
+        value = self._values.get(key, default)
+        if not value or "\n" in value:
+            self.refuse(key, "expected one line of printable text, not empty")
+        if character := first_unprintable(value):
+            self.refuse(key, f"expected one line of printable text, not {character}")
+        return value
+
+    def lines(self, key: str) -> str:
+        """A text of one line or more; no such key is an empty one."""
+        value = self._values.get(key, "").strip("\n")
+        if character := first_unprintable(value.replace("\n", "")):
+            self.refuse(key, f"expected lines of printable text, not {character}")
+        return value
+
+    def path(self, key: str, default: str) -> Path:
+        """A file or folder. If the locale cannot encode its name, UTF-8 is used."""
+        value = self.text(key, default)
+        encoding = sys.getfilesystemencoding()
+        try:
+            value.encode(encoding)
+        except UnicodeEncodeError:
+            value = value.encode().decode(encoding, "surrogateescape")
+        return Path(value)
+
+    def name_text(self, key: str, default: str) -> str:
+        """A name that is safe in a file name and on a line."""
+        value = self.text(key, default)
+        if not re.fullmatch(r"[A-Za-z0-9._-]{1,64}", value):
+            self.refuse(key, "expected 1 to 64 of A-Z a-z 0-9 . _ -")
+        return value
+
+    def choice(self, key: str, default: str, choices: tuple[str, ...]) -> str:
+        """One of a few words."""
+        value = self._values.get(key, default)
+        if value not in choices:
+            self.refuse(key, f"expected {' or '.join(choices)}")
+        return value
+
+    def flag(self, key: str, default: bool) -> bool:
+        """Yes or no."""
+        value = self._values.get(key)
+        if value is None:
+            return default
+        if value.lower() not in _FLAGS:
+            self.refuse(key, "expected yes or no")
+        return _FLAGS[value.lower()]
+
+    def seconds(self, key: str, default: float, least: float, most: float) -> float:
+        """A duration."""
+        value = self._values.get(key)
+        if value is None:
+            return default
+        if not _NUMBER.fullmatch(value) or not least <= float(value) <= most:
+            self.refuse(key, f"expected seconds, a number from {least:g} to {most:g}")
+        return float(value)
+
+    def whole(self, key: str, default: int, least: int, most: int) -> int:
+        """A whole number."""
+        value = self._values.get(key)
+        if value is None:
+            return default
+        if not _WHOLE.fullmatch(value) or not least <= int(value) <= most:
+            self.refuse(key, f"expected a whole number from {least} to {most}")
+        return int(value)
+
+    def has(self, key: str) -> bool:
+        """Whether the file says anything of it."""
+        return key in self._values
+
+    def whole_or_none(self, key: str, least: int, most: int) -> int | None:
+        """A whole number; no such key is None."""
+        return self.whole(key, 0, least, most) if key in self._values else None
+
+    def url(self, key: str) -> str | None:
+        """An address of the web; no such key is None."""
+        value = self._values.get(key)
+        if value is not None and not is_url(value):
+            self.refuse(key, "expected https://... or http://...")
+        return value
+
+    def addresses(self, key: str) -> tuple[str, ...]:
+        """One or more addresses ``host:port``, with blanks between them; ``-`` keeps
+        the place of one that was removed."""
+        addresses = tuple(self._values.get(key, "").split())
+        given = [address for address in addresses if address != VACANT]
+        if not given:
+            self.refuse(key, "expected one host:port or more, with blanks between them")
+        for address in given:
+            try:
+                split(address)
+            except ValueError as error:
+                self.refuse(key, f"expected host:port; {error}")
+        return addresses
+
+    def listen(self, key: str) -> str | None:
+        """A server endpoint string; ``none``, or no such key, is None."""
+        value = self._values.get(key, "none")
+        if value == "none":
+            return None
+        try:
+            listening(value)
+        except ValueError as error:
+            self.refuse(
+                key,
+                "expected none or a Twisted server endpoint string, such as"
+                f" tcp:8023:interface=127.0.0.1; {error}",
+            )
+        return value
+
+    def secret(self, key: str, least: int = 1, most: int | None = None) -> str | None:
+        """A secret or a password, ``least`` to ``most`` characters."""
+        value = self._values.get(key)
+        if value is None:
+            return None
+        if value == SET:
+            self.refuse(key, f"expected the secret itself; {SET} only stands for one")
+        if len(value) < least or (most is not None and len(value) > most):
+            bound = f"{least} to {most}" if most is not None else f"at least {least}"
+            self.refuse(key, f"expected {bound} characters")
+        if not value.isprintable():
+            self.refuse(key, "expected one line of printable characters")
+        return value
+
+    def token(self, key: str) -> str | None:
+        """A secret that a header of HTTP can carry."""
+        value = self.secret(key)
+        if value is not None and not _TOKEN.fullmatch(value):
+            self.refuse(key, "expected ASCII letters, digits and signs, without blanks")
+        return value
+
+
+def sections_of(text: str, source: str) -> dict[str, Section]:
+    """Split an ini file into its sections; those of ``KEYS`` are always there.
+
+    :raises ConfigurationError: for a text that is no ini file, and for sections and
+        keys that nobody knows.
+    """
+    sections = {name: Section(source, name, {}) for name in KEYS}
+    for name, values in read_ini(with_line_feeds(text), source).items():
+        shard = _SHARD_SECTION.fullmatch(name)
+        known = SHARD_KEYS if shard else KEYS.get(name)
+        if _WEBHOOK_SECTION.fullmatch(name):
+            known = WEBHOOK_KEYS
+        if known is None:
+            expected = ", ".join(f"[{each}]" for each in KEYS)
+            raise ConfigurationError(
+                f"{source}: [{shown(name)}]: unknown section; expected {expected},"
+                " [webhook:NAME], or [shard:s1], [shard:s2], ..."
+            )
+        sections[name] = Section(source, name, values)
+        sections[name].only(known)
+        sections[name].warn_of_mistakes(known)
+    return sections
+
+
+def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
+    """Read ``[section]``, ``key = value``, and deeper lines that a value goes on in.
+
+    The standard library's parser understands the same, but takes time that grows with
+    the square of a line's blanks, and of the lines that are wrong.
+    """
+    sections: dict[str, dict[str, list[str]]] = {}
+    section: dict[str, list[str]] | None = None
+    value: list[str] | None = None
+    depth = 0
+    for number, line in enumerate(text.split("\n"), 1):
+        content = line.strip()
+        if not content or content[0] in "#;":
+            value = None
+            continue
+        indent = len(line) - len(line.lstrip())
+        if value is not None and indent > depth:
+            value.append(content)
+            continue
+        value, depth = None, indent
+        header = _HEADER.match(content)
+        key, equals, first = (part.strip() for part in content.partition("="))
+        if header is not None:
+            wrong = (
+                f"[{shown(header[1])}] stands twice" if header[1] in sections else ""
+            )
+            section = sections[header[1]] = {}
+        elif section is None:
+            wrong = "expected a [section] first"
+        elif not (key and equals):
+            wrong = "expected [section] or key = value"
+        else:
+            wrong = (
+                f"{shown(key)} stands twice in its section" if key in section else ""
+            )
+            value = section[key] = [first]
+        if wrong:
+            raise ConfigurationError(f"{source}: line {number}: {wrong}")
+    return {
+        name: {key: "\n".join(lines) for key, lines in section.items()}
+        for name, section in sections.items()
+    }

@@ -1,0 +1,229 @@
+"""``[shop]``: on which terms it sells, and what it asks of those who buy."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+from zoneinfo import ZoneInfo
+
+from cartnet.base.limits import (
+    CALLS_PER_MINUTE_MAX,
+    INTEGER_MAX,
+    PAYMENT_MINUTES_DEFAULT,
+    PAYMENT_MINUTES_MAX,
+    QUANTITY_MAX,
+    SESSION_SECONDS_MAX,
+    TAX_MAX,
+)
+from cartnet.config.sections import is_url
+from cartnet.shop.pricing.currencies import decimals_before_v7, iso_decimals
+
+if TYPE_CHECKING:
+    from cartnet.config.sections import Section
+
+ASKED: Final = ("name", "email", "address", "phone", "note")
+"""What a shop may ask of those who buy."""
+
+ALL_CALLS: Final = "all"
+PerMinute = tuple[tuple[str, int], ...]
+"""Calls, or :data:`ALL_CALLS`, each with how many of them a minute may have."""
+
+_RATE: Final = re.compile(r"([0-9]{1,2})(?:[.,]([0-9]{1,2}))?")
+
+
+@dataclass(frozen=True)
+class Terms:
+    """What each order is sold on.
+
+    :ivar payment_seconds: for so long stock is held until it is paid; 0 where that is
+        nobody's business here.
+    :ivar shipping: what it costs to send, or None where nothing is said of it.
+    :ivar shipping_free_from: what the lines have to come to for none, or None.
+    :ivar tax: in hundredths of a per cent of net prices, or None.
+    """
+
+    payment_seconds: int = 0
+    shipping: int | None = None
+    shipping_free_from: int | None = None
+    tax: int | None = None
+
+    @property
+    def special(self) -> bool:
+        """Whether an order without them would be another one."""
+        return self != Terms()
+
+
+@dataclass(frozen=True)
+class Shop:
+    """All that ``[shop]`` says.
+
+    :ivar currency: the ISO 4217 code of that of all prices, or None.
+    :ivar decimals: of an amount as people write it; None where that depends on the
+        release that created the shop (:mod:`cartnet.shop.pricing.shop_currency`).
+    :ivar address: the seller's, in lines.
+    :ivar guests: whether people may buy without an account.
+    :ivar pages: names and addresses of its imprint, terms and the like.
+    :ivar accept: the one of these that a shopper has to accept.
+    :ivar url: where people find the shop, for links in mails.
+    :ivar payment_url: where the page sends who has to pay, with the order's id behind.
+    :ivar payment_text: how else to pay, for people: a bank account, say.
+    :ivar ask: what a checkout is asked for, of :data:`ASKED`.
+    :ivar unpaid_pieces: so many of an item are held for a customer who has not paid, or
+        None where that has no bound.
+    :ivar idle_minutes: a session ends that is not used for so long, or None.
+    :ivar address_limit: how often one address may call.
+    :ivar account_limit: how often one customer may.
+    """
+
+    name: str = "cartnet"
+    url: str | None = None
+    timezone: str = "UTC"
+    payment_url: str | None = None
+    payment_text: str | None = None
+    ask: tuple[str, ...] = ()
+    terms: Terms = Terms()
+    currency: str | None = None
+    decimals: int | None = 2
+    address: str | None = None
+    guests: bool = True
+    pages: tuple[tuple[str, str], ...] = ()
+    accept: str | None = None
+    unpaid_pieces: int | None = None
+    idle_minutes: int | None = None
+    address_limit: PerMinute = ()
+    account_limit: PerMinute = ()
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        """What a checkout has to bring: a note is for those who have one."""
+        return tuple(name for name in self.ask if name != "note")
+
+
+def shop_of(section: Section) -> Shop:
+    """Read the section.
+
+    :raises cartnet.config.sections.ConfigurationError: a value is of no use.
+    """
+    outside = section.choice("payment", "none", ("none", "outside")) == "outside"
+    minutes = section.whole(
+        "payment_minutes", PAYMENT_MINUTES_DEFAULT, 1, PAYMENT_MINUTES_MAX
+    )
+    ask = tuple(section.text("ask", "-").replace(",", " ").split())
+    if ask == ("-",):
+        ask = ()
+    for each in ask:
+        if each not in ASKED:
+            section.refuse("ask", f"expected some of {' '.join(ASKED)}")
+    timezone = section.text("timezone", Shop.timezone)
+    try:
+        ZoneInfo(timezone)
+    except (KeyError, ValueError, OSError):
+        section.refuse("timezone", "expected a time zone such as Europe/Zurich")
+    currency = section.text("currency", "-") if section.has("currency") else None
+    if currency is not None and not re.fullmatch("[A-Z]{3}", currency):
+        section.refuse("currency", "expected the code of a currency, such as CHF")
+    pages = _pages(section)
+    accept = section.text("accept", "-") if section.has("accept") else None
+    if accept is not None and accept not in dict(pages):
+        section.refuse("accept", "expected the name of one of the pages")
+    _check_payment(section, outside=outside)
+    return Shop(
+        section.text("name", Shop.name),
+        section.url("url"),
+        timezone,
+        section.url("payment_url"),
+        section.text("payment_text", "-") if section.has("payment_text") else None,
+        ask,
+        Terms(
+            60 * minutes if outside else 0,
+            section.whole_or_none("shipping", 0, INTEGER_MAX),
+            section.whole_or_none("shipping_free_from", 0, INTEGER_MAX),
+            _tax(section),
+        ),
+        currency,
+        _decimals(section, currency),
+        section.lines("address") or None,
+        section.flag("guests", default=True),
+        pages,
+        accept,
+        section.whole_or_none("unpaid_pieces", 1, QUANTITY_MAX),
+        section.whole_or_none("idle_minutes", 1, SESSION_SECONDS_MAX // 60),
+        _per_minute(section, "address_limit"),
+        _per_minute(section, "account_limit"),
+    )
+
+
+def _decimals(section: Section, currency: str | None) -> int | None:
+    usual = iso_decimals(currency)
+    if section.has("decimals") or usual == decimals_before_v7(currency):
+        return section.whole("decimals", usual, 0, 4)
+    return None
+
+
+def _check_payment(section: Section, *, outside: bool) -> None:
+    """Warn of settings with which customers cannot pay."""
+    ways = [key for key in ("payment_text", "payment_url") if section.has(key)]
+    if ways and not outside:
+        section.warn(
+            ways[0], "customers never see it, because payment = outside is not set"
+        )
+    elif ways == ["payment_text"] and not section.has("payment_minutes"):
+        section.warn(
+            "payment_text",
+            f"unpaid orders are cancelled after {PAYMENT_MINUTES_DEFAULT} minutes;"
+            " for bank transfers set payment_minutes = 20160 (two weeks)",
+        )
+
+
+def _per_minute(section: Section, key: str) -> PerMinute:
+    rates: dict[str, int] = {}
+    for word in section.lines(key).replace(",", " ").split():
+        rate = re.fullmatch(r"([a-z_]+)=([1-9][0-9]{0,8})", word)
+        if rate is None or rate[1] in rates or int(rate[2]) > CALLS_PER_MINUTE_MAX:
+            section.refuse(
+                key,
+                f"expected calls a minute, from 1 to {CALLS_PER_MINUTE_MAX}, such as"
+                " all=600 checkout=10",
+            )
+        rates[rate[1]] = int(rate[2])
+    return tuple(rates.items())
+
+
+def per_minute_text(rates: PerMinute) -> str | None:
+    """Return limits as the section has them."""
+    return " ".join(f"{call}={most}" for call, most in rates) or None
+
+
+def _pages(section: Section) -> tuple[tuple[str, str], ...]:
+    """Read lines of a name and an address each."""
+    pages = []
+    for line in section.lines("pages").splitlines():
+        name, _, url = line.rpartition(" ")
+        if not name or not is_url(url):
+            section.refuse(
+                "pages", "expected lines such as: Imprint https://shop.example/imprint"
+            )
+        pages.append((name.strip(), url))
+    return tuple(pages)
+
+
+def _tax(section: Section) -> int | None:
+    text = section.text("tax", "-")
+    if text == "-":
+        return None
+    if not _RATE.fullmatch(text):
+        section.refuse("tax", f"expected per cent, a number from 0 to {TAX_MAX}")
+    return rate_of(text)
+
+
+def rate_of(text: str) -> int:
+    """Return a rate in hundredths of a per cent, of a text such as 8.1."""
+    rate = _RATE.fullmatch(text)
+    assert rate is not None, "its form has been checked"
+    return 100 * int(rate[1]) + int((rate[2] or "").ljust(2, "0"))
+
+
+def tax_text(tax: int) -> str:
+    """Return a rate as the section has it."""
+    return f"{tax // 100}.{tax % 100:02}"

@@ -1,0 +1,12 @@
+"""Operating a cluster: the admin line, scheduled backups, and what commands share.
+
+Read in this order::
+
+    option_types.py     numeric options
+    ctl.py              cartnet ctl: sends one command to the admin line
+    certificate_pin.py  connects to an ssl: port by its certificate
+    errors.py           the error that ends a command with a message
+    replica_files.py    finds the replicas' files
+    admin/              the admin line
+    backups/            scheduled backups
+"""

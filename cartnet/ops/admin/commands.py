@@ -1,0 +1,247 @@
+"""What each command of the admin line does (:mod:`cartnet.shop.api.admin_commands`)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Protocol
+
+import msgspec
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import STOCK_MAX
+from cartnet.base.quoting import one_line
+from cartnet.ops.admin.format import columns, detailed, listed
+from cartnet.ops.admin.replies import Reply
+from cartnet.shop.api.admin_commands import CONTROLS, RUN_REPLICA, VERBS
+from cartnet.shop.machines.results import Inventory
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Sequence
+
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.replication.replica.status import Status
+    from cartnet.supervisor.membership_admin import Changed
+
+
+def changes(words: list[str]) -> bool:
+    """Whether something is not as it was once such a command has been done."""
+    match words:
+        case ["stock", *rest]:
+            return len(rest) > 1
+        case [verb, *_]:
+            return verb in VERBS and VERBS[verb].changes
+    return False
+
+
+class InventoryClient(Protocol):
+    """Less than a group's client: ``ctl --url`` has only a console to ask."""
+
+    def call(
+        self, call: str, args: dict[str, Any], /, *, resend: bool
+    ) -> Awaitable[msgspec.Raw]:
+        """Ask the inventory's leader."""
+
+
+class Commanded(Protocol):
+    """A cluster, as far as commands concern it; what is refused raises Refused.
+
+    :class:`cartnet.supervisor.cluster.Cluster` says what each does.
+    """
+
+    @property
+    def topology(self) -> Topology: ...
+
+    @property
+    def everyone(self) -> Topology: ...
+
+    @property
+    def inventory(self) -> InventoryClient: ...
+
+    async def statuses(self) -> Sequence[Status]: ...
+
+    async def group_statuses(self, group: str, /) -> Sequence[Status]: ...
+
+    async def leader(self, group: str, /) -> str | None: ...
+
+    async def control(self, verb: str, name: str, /) -> None: ...
+
+    async def heal_all(self) -> Sequence[str]: ...
+
+    async def transfer(self, group: str, target: str, /) -> None: ...
+
+    async def add_replica(self, group: str, address: str, /) -> Changed: ...
+
+    async def remove_replica(self, name: str, /) -> Changed: ...
+
+
+class Commands:
+    """The commands that concern the cluster, not the connection."""
+
+    def __init__(self, cluster: Commanded) -> None:
+        self._cluster = cluster
+
+    async def run(self, words: list[str]) -> Reply:
+        """Do a command.
+
+        :raises Refused: with one sentence, where it could not be done.
+        """
+        match words:
+            case ["help", *about]:
+                return _help(about)
+            case ["list"]:
+                return await self._list()
+            case [verb, name] if verb in CONTROLS:
+                await self._cluster.control(verb, name)
+                return _done(f"{VERBS[verb].past} {name}")
+            case ["heal"]:
+                return await self._heal_all()
+            case ["transfer", group, name]:
+                await self._cluster.transfer(group, name)
+                return _done(f"transferred {group} to {name}")
+            case ["add-replica", group, address]:
+                added = await self._cluster.add_replica(group, address)
+                then = f"start it on its host: {RUN_REPLICA} {added.name}"
+                done = f"added {added.name} at {address}"
+                if added.already:
+                    # The rest is for who asks again after a timeout.
+                    done = f"{added.name} at {address} is a member already"
+                    then = f"if it does not run, {then}"
+                return _changed(done, added, then)
+            case ["remove-replica", name]:
+                removed = await self._cluster.remove_replica(name)
+                then = f"stop it, and delete {name}.db"
+                return _changed(f"removed {name}", removed, then)
+            case ["status"]:
+                return await self._status(None)
+            case ["status", what]:
+                return await self._status(what)
+            case ["leader", group]:
+                return await self._leader(group)
+            case ["stock"]:
+                return await self._stock(None)
+            case ["stock", item]:
+                return await self._stock(item)
+            case ["stock", item, quantity]:
+                return await self._set_stock(item, quantity)
+            case ["reset-inventory"]:
+                await self._cluster.inventory.call("reset_inventory", {}, resend=False)
+                return await self._stock(None)
+            case ["reset-operator-password"]:
+                return await self._reset_operator_password()
+            case _:
+                raise misuse(words[0])
+
+    async def _list(self) -> Reply:
+        statuses = await self._cluster.statuses()
+        outside = {*self._cluster.everyone.names} - {*self._cluster.topology.names}
+        return Reply(tuple(listed(statuses, outside)), statuses)
+
+    async def _status(self, what: str | None) -> Reply:
+        topology = self._cluster.everyone
+        if what is None:
+            statuses = await self._cluster.statuses()
+        elif what in topology.names:
+            statuses = await self._of_one(what)
+        elif what in [group.name for group in topology.groups]:
+            statuses = await self._cluster.group_statuses(what)
+        else:
+            raise Refused(
+                "not_found", f"no replica or group is called {one_line(what)}"
+            )
+        lines = [line for status in statuses for line in detailed(status)]
+        return Reply(tuple(lines), statuses)
+
+    async def _of_one(self, name: str) -> list[Status]:
+        # Its whole group is asked: an ex-leader is only known by the one after it.
+        group = self._cluster.everyone.group_of(name).name
+        statuses = await self._cluster.group_statuses(group)
+        return [status for status in statuses if status.name == name]
+
+    async def _heal_all(self) -> Reply:
+        healed = await self._cluster.heal_all()
+        text = f"healed {' '.join(healed)}" if healed else "nothing was isolated"
+        return Reply((text,), healed)
+
+    async def _leader(self, group: str) -> Reply:
+        leader = await self._cluster.leader(group)
+        if leader is None:
+            if not self._cluster.topology.group(group).members:
+                raise Refused("conflict", f"nobody leads {group}: a database has it")
+            raise Refused("unavailable", f"{group} has no leader at the moment")
+        return _done(leader)
+
+    async def _stock(self, item: str | None) -> Reply:
+        answer = await self._cluster.inventory.call("get_inventory", {}, resend=True)
+        items = msgspec.json.decode(answer, type=Inventory).items
+        if item is not None:
+            items = tuple(each for each in items if each.id == item)
+            if not items:
+                raise Refused("not_found", f"no item is called {one_line(item)}")
+        rows = [[each.id, str(each.stock)] for each in items]
+        return Reply(tuple(columns(rows)), {each.id: each.stock for each in items})
+
+    async def _set_stock(self, item: str, quantity: str) -> Reply:
+        if not (quantity.isascii() and quantity.isdigit() and len(quantity) <= 20):
+            raise _bad_stock(quantity)
+        stock = int(quantity)
+        if stock > STOCK_MAX:
+            raise _bad_stock(quantity)
+        # Not resent: what somebody else set in between would be undone.
+        await self._cluster.inventory.call(
+            "set_stock", {"item": item, "stock": stock}, resend=False
+        )
+        return Reply((f"{item}  {stock}",), {item: stock})
+
+    async def _reset_operator_password(self) -> Reply:
+        answer = await self._cluster.inventory.call(
+            "reset_operator_password", {}, resend=False
+        )
+        password = msgspec.json.decode(answer)["password"]
+        if password is None:
+            return _done("the operator's password is the configured one again")
+        return Reply((f"the operator's new password: {password}",), password)
+
+
+def misuse(verb: str) -> Refused:
+    """Say how a command is used, or that there is none of this name."""
+    if verb in VERBS:
+        return Refused("bad_request", f"usage: {VERBS[verb].usage}")
+    return Refused(
+        "bad_request",
+        f"there is no command {one_line(verb, 40)!r}; help lists the commands",
+    )
+
+
+def _help(about: list[str]) -> Reply:
+    match about:
+        case []:
+            entries = list(VERBS.values())
+        case [verb] if verb in VERBS:
+            entries = [VERBS[verb]]
+        case [verb]:
+            raise misuse(verb)
+        case _:
+            raise misuse("help")
+    rows = [[entry.usage, entry.does] for entry in entries]
+    return Reply(tuple(columns(rows)), {entry.usage: entry.does for entry in entries})
+
+
+def _done(text: str) -> Reply:
+    return Reply((text,), text)
+
+
+def _changed(done: str, changed: Changed, then: str) -> Reply:
+    lines = (
+        done,
+        f"put this into [{changed.section}] of the configuration, on every host:",
+        f"replicas = {changed.replicas}",
+        f"then {then}",
+    )
+    return Reply(lines, changed)
+
+
+def _bad_stock(quantity: str) -> Refused:
+    return Refused(
+        "bad_request",
+        f"a stock is a whole number from 0 to {STOCK_MAX},"
+        f" not {one_line(quantity, 40)}",
+    )

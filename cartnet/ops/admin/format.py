@@ -1,0 +1,120 @@
+"""Replies as text for a person: aligned columns, a replica in detail. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING
+
+from cartnet.base import versions
+
+if TYPE_CHECKING:
+    from cartnet.replication.replica.status import Status
+
+
+def columns(rows: Sequence[Sequence[str]]) -> list[str]:
+    """Align cells two spaces apart; a row's last cell has nothing behind it."""
+    widths: dict[int, int] = {}
+    for row in rows:
+        for at, cell in enumerate(row):
+            widths[at] = max(widths.get(at, 0), len(cell))
+    return [
+        "  ".join(cell.ljust(widths[at]) for at, cell in enumerate(row)).rstrip()
+        for row in rows
+    ]
+
+
+def _fronts(status: Status) -> bool:
+    """Whether it is a balancer before a database, which has no terms and no file."""
+    without = not status.term and not status.database_bytes
+    return without and status.role in ("leader", "candidate")
+
+
+def _database(status: Status) -> str:
+    answers = "answers" if status.role == "leader" else "does not answer"
+    return f"the database {answers}"
+
+
+def listed(statuses: Sequence[Status], outside: Collection[str] = ()) -> list[str]:
+    """One line a replica; of one that is not alive nothing is known.
+
+    Whoever leads a group that serves nobody leads its log alone: that is said, too. So
+    is whom a leader waits for before its group can speak the newest version.
+
+    :param outside: those whom only the configuration names.
+    """
+    return columns([_row(status, status.name in outside) for status in statuses])
+
+
+def _row(status: Status, outside: bool) -> list[str]:
+    row = [status.name, status.address, status.state]
+    if status.removed or outside:
+        return [*row, "removed" if status.removed else "not added"]
+    if status.waits is not None:
+        return [*row, f"waits for its disk: {status.waits}"]
+    if status.state != "alive":
+        return [*row, "-"]
+    if _fronts(status):
+        return [*row, _database(status)]
+    log = f"term={status.term} commit={status.commit} applied={status.applied}"
+    row += [status.role, log]
+    if status.role == "-":
+        return row  # It is still reading its file.
+    if status.stopped is not None:
+        row.append("stopped")
+    if status.not_ready is not None:
+        row.append("not ready")
+    row.append(f"version={status.version}")
+    if status.awaited:
+        row.append(f"waits for {' '.join(status.awaited)}")
+    elif status.speaks < versions.NEWEST:
+        # A leader of an older release does not know that anybody waits.
+        row.append("older release")
+    return row
+
+
+def detailed(status: Status) -> list[str]:
+    """All that is known of a replica."""
+    lines = [f"{status.name}  {status.address}  {status.state}"]
+    if status.removed:
+        lines.append("  removed from its group")
+    if status.waits is not None:
+        lines.append(f"  waits for its disk: {status.waits}")
+    if status.state != "alive":
+        return lines
+    if _fronts(status):
+        up = f"up {status.uptime_seconds:.0f} s, connections={status.connections}"
+        return [*lines, f"  {_database(status)}", f"  {up}"]
+    lines += [
+        f"role={status.role} term={status.term} leader={status.leader or '-'}",
+        f"log first={status.first} last={status.last}"
+        f" commit={status.commit} applied={status.applied}",
+        *([] if status.digest is None else [_digest(status)]),
+        f"version={status.version}",
+        *(f"waits for {name}: {why}" for name, why in status.awaited.items()),
+        f"up {status.uptime_seconds:.0f} s, writes={status.writes}{_pace(status)}",
+        *(
+            f"peer {peer.name} match={peer.match} lag={peer.lag}"
+            for peer in status.peers
+        ),
+        f"database={status.database_bytes} bytes"
+        f" connections={status.connections} queue={status.queue_depth}",
+        *(
+            [f"log time is {status.ahead_seconds} s ahead of the clocks"]
+            if status.ahead_seconds
+            else ()
+        ),
+        *([f"stopped: {status.stopped}"] if status.stopped is not None else ()),
+        *([f"not ready: {status.not_ready}"] if status.not_ready is not None else ()),
+    ]
+    return [lines[0], *(f"  {line}" for line in lines[1:])]
+
+
+def _digest(status: Status) -> str:
+    return f"digest={str(status.digest)[:16]}... after {status.digest_index}"
+
+
+def _pace(status: Status) -> str:
+    """How long writes take, where there were any lately."""
+    if status.write_p50_ms is None:
+        return ""
+    return f" p50={status.write_p50_ms:g} ms p99={status.write_p99_ms:g} ms"

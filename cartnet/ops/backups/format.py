@@ -1,0 +1,90 @@
+"""The layout of a backup file: a ZIP archive of JSON rows and a table of contents."""
+
+from __future__ import annotations
+
+import zipfile
+import zlib
+from typing import Any, Final
+
+import msgspec
+
+from cartnet.replication.cluster.topology import Kind
+from cartnet.shop.machines.state import TABLES
+
+FORMAT: Final = 1
+CONTENTS: Final = "contents.json"
+PICTURES: Final = "pictures"
+
+UNREADABLE: Final = (
+    KeyError,
+    EOFError,
+    RuntimeError,
+    msgspec.MsgspecError,
+    zipfile.BadZipFile,
+    zlib.error,
+)
+"""What an archive raises that is none of ours, or damaged."""
+
+Rows = list[tuple[str, list[list[Any]]]]
+"""Rows of some tables, each table's under its name."""
+
+
+class GroupPart(msgspec.Struct, frozen=True):
+    """What a backup has of a group.
+
+    :ivar index: above it nothing was numbered yet.
+    :ivar version: of its tables.
+    :ivar digest: of all rows that are kept.
+    """
+
+    name: str
+    kind: Kind
+    index: int
+    version: int
+    digest: str
+    rows: int
+    files: tuple[str, ...]
+
+
+class Contents(msgspec.Struct, frozen=True):
+    """What a backup has.
+
+    :ivar made_at: when that was, in Unix seconds.
+    :ivar pictures: the names of those that were uploaded.
+    :ivar credentials: whether passwords' hashes and programs' tokens are there.
+    :ivar epoch: the greatest epoch of any group (see ``cartnet recover``), or 0.
+    """
+
+    format: int
+    release: str
+    cluster: str
+    made_at: int
+    credentials: bool
+    groups: tuple[GroupPart, ...]
+    pictures: tuple[str, ...] = ()
+    epoch: int = 0
+
+
+def column(table: str, name: str, rows: list[list[Any]]) -> list[Any]:
+    """Return one column's values from rows of ``table``; None in older rows."""
+    position = [each.name for each in TABLES[table].columns].index(name)
+    return [row[position] if position < len(row) else None for row in rows]
+
+
+def read_group_ids(archive: zipfile.ZipFile) -> dict[str, str | None]:
+    """Return the random id of each group in a backup, by group name.
+
+    The ids identify the shop: a group that starts without its data draws a new one.
+    Raises one of :data:`UNREADABLE` if the file is damaged.
+    """
+    contents = msgspec.json.decode(archive.read(CONTENTS), type=Contents)
+    return {group.name: _read_group_id(archive, group) for group in contents.groups}
+
+
+def _read_group_id(archive: zipfile.ZipFile, group: GroupPart) -> str | None:
+    for name in group.files:
+        for table, rows in msgspec.json.decode(archive.read(name), type=Rows):
+            if table == "machine" and rows:
+                group_id: str | None = column(table, "group_id", rows)[0]
+                return group_id
+    return None

@@ -1,0 +1,196 @@
+"""Makes a backup whenever one is due, and keeps the outcome for the operator."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.utils import getProcessOutputAndValue
+
+from cartnet.base.errors import Refused
+from cartnet.base.timeouts import pause
+from cartnet.ops.backups.folder import BackupFolder, Listing
+from cartnet.replication.replica.status import BackupStatus
+from cartnet.shop.machines.results import Parts
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Seams
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.interfaces import Client
+
+CHECK_SECONDS: Final = 60.0
+"""Time between two checks whether a backup is due, and so between two attempts."""
+
+RETRY_SECONDS: Final = 1.0
+"""Time until the next check if the inventory did not answer."""
+
+
+class BackupFailed(Exception):
+    """The backup command failed; the message says why."""
+
+
+class Schedule:
+    """The scheduled backups of one process.
+
+    Every process that may lead the inventory watches its own folder, so the newest
+    backup is still reported after leadership has moved to another host. Only the
+    leader's process makes backups.
+    """
+
+    def __init__(
+        self, configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
+    ) -> None:
+        assert configuration.backups is not None
+        self._configuration = configuration
+        self._settings = configuration.backups
+        self._folder = BackupFolder(self._settings.folder)
+        self._reactor = reactor
+        self._seams = seams
+        self._logger = logger
+        self._leaders: set[LeaderTask] = set()
+        self._listing = Listing()
+        self._checked = False
+        self._failure: str | None = None
+        self._stopped = False
+        self._running: Deferred[None] | None = None
+        self._sleep: Deferred[None] | None = None
+
+    def status(self) -> BackupStatus | None:
+        """Return the state of the backups, or None before the first check."""
+        if not self._checked:
+            return None
+        good = self._listing.good
+        return BackupStatus(
+            interval_seconds=3600 * self._settings.hours,
+            last_good_at=good[-1].made_at if good else None,
+            last_good_file=str(good[-1].path) if good else None,
+            failure=self._failure,
+            warnings=self._listing.warnings,
+        )
+
+    def start(self, inventory: Client) -> None:
+        """Begin checking. ``inventory`` tells which shop this is."""
+        self._running = Deferred.fromCoroutine(self._run(inventory))
+        self._running.addErrback(self._ended)
+
+    def stop(self) -> None:
+        """Stop checking. A backup command that is running still completes."""
+        self._stopped = True
+        if self._running is not None:
+            self._running.cancel()
+
+    def leader_task(self) -> LeaderTask:
+        """Return the task that one inventory replica runs while it leads."""
+        return LeaderTask(self)
+
+    def set_leader(self, task: LeaderTask, *, leads: bool) -> None:
+        """Record whether an inventory replica of this process leads, and check now."""
+        if leads == (task in self._leaders):
+            return
+        self._leaders ^= {task}
+        if self._sleep is not None:
+            self._sleep.cancel()
+
+    async def _run(self, inventory: Client) -> None:
+        while not self._stopped:
+            seconds, led = CHECK_SECONDS, bool(self._leaders)
+            try:
+                answer = await inventory.call("list_places", {"limit": 1}, resend=True)
+            except Refused:
+                seconds = RETRY_SECONDS
+            else:
+                led = bool(self._leaders)
+                # The feed of orders is named by the inventory's id.
+                await self._check(msgspec.json.decode(answer, type=Parts).feed, led=led)
+            if not self._stopped and led == bool(self._leaders):
+                self._sleep = pause(self._seams.clock, seconds)
+                await self._sleep.addErrback(lambda error: error.trap(CancelledError))
+                self._sleep = None
+
+    async def _check(self, inventory_id: str, *, led: bool) -> None:
+        """Read the folder, make a backup if one is due here, and record any failure."""
+        failure = None
+        try:
+            await self._list(inventory_id)
+            if led and self._is_due():
+                await self._make_backup()
+                await self._list(inventory_id)
+                keep = self._settings.keep
+                await self._seams.in_thread(self._folder.prune, self._listing, keep)
+        except BackupFailed as error:
+            failure = str(error)
+        except OSError as error:
+            failure = f"{error.filename or self._settings.folder}: {error.strerror}"
+        if failure is not None:
+            self._logger.error("no backup was made: {why}", why=failure)
+        self._failure, self._checked = failure, True
+
+    async def _list(self, inventory_id: str) -> None:
+        now = self._seams.wall()
+        listing = await self._seams.in_thread(self._folder.list, inventory_id, now)
+        for warning in listing.warnings:
+            if warning not in self._listing.warnings:
+                self._logger.warn("{warning}", warning=warning)
+        self._listing, self._checked = listing, True
+
+    def _is_due(self) -> bool:
+        good, interval = self._listing.good, 3600 * self._settings.hours
+        return not good or self._seams.wall() - good[-1].made_at >= interval
+
+    async def _make_backup(self) -> None:
+        """Run ``cartnet backup`` as a child process, to keep this one responsive."""
+        file: Path = await self._seams.in_thread(
+            self._folder.prepare, self._seams.wall()
+        )
+        command = [
+            *("-m", "cartnet", "backup", "--config", self._configuration.source),
+            *("--data", str(self._configuration.data), "--running"),
+            *("--with-credentials", str(file)),
+        ]
+        ended = getProcessOutputAndValue(
+            sys.executable, command, env=None, reactor=self._reactor
+        )
+        _, errors, status = await ended.addErrback(_killed)
+        if status:
+            # Earlier lines are progress notes or the beginning of a traceback.
+            last = errors.decode("utf-8", "replace").strip().rpartition("\n")[2]
+            raise BackupFailed(
+                last.removeprefix("cartnet: ") or f"exit status {status}"
+            )
+        self._logger.info("a backup was made: {file}", file=str(file))
+
+    def _ended(self, failure: Failure) -> None:
+        if not failure.check(CancelledError):
+            self._logger.failure("scheduled backups have stopped", failure)
+            self._failure = "scheduled backups have stopped: see the log, then restart"
+            self._checked = True
+
+
+def _killed(failure: Failure) -> Failure:
+    """Translate Twisted's report of a signal, which is a tuple and no exception."""
+    outcome: object = failure.value
+    if isinstance(outcome, tuple):
+        raise BackupFailed(f"the backup command was killed by signal {outcome[2]}")
+    return failure
+
+
+class LeaderTask:
+    """Tells the process's schedule when one inventory replica leads."""
+
+    def __init__(self, schedule: Schedule) -> None:
+        self._schedule = schedule
+
+    def led(self) -> None:
+        """Make backups in this process from now on."""
+        self._schedule.set_leader(self, leads=True)
+
+    def deposed(self) -> None:
+        """Leave further backups to the next leader."""
+        self._schedule.set_leader(self, leads=False)

@@ -1,0 +1,34 @@
+"""TLS to an ``ssl:`` port, which has to show the certificate of its endpoint."""
+
+from __future__ import annotations
+
+import socket
+import ssl
+
+from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.endpoint_strings import tls_files
+
+
+def pinned(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
+    """Go on by TLS; whatever name and authority the certificate has, it is that one.
+
+    :raises ToolError: it is another one, or its file cannot be read.
+    :raises OSError: the port takes no TLS.
+    """
+    file = tls_files(endpoint).certificate
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    with connection:
+        try:
+            text = file.read_text("latin-1")
+            first = text[text.index(ssl.PEM_HEADER) : text.index(ssl.PEM_FOOTER)]
+            expected = ssl.PEM_cert_to_DER_cert(first + ssl.PEM_FOOTER)
+        except (OSError, ValueError):
+            raise ToolError(
+                f"{file}: expected a certificate that can be read"
+            ) from None
+        secured = context.wrap_socket(connection)
+    if secured.getpeercert(binary_form=True) != expected:
+        secured.close()
+        raise ToolError(f"the port shows another certificate than {file}")
+    return secured

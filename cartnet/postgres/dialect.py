@@ -1,0 +1,118 @@
+"""The machines' SQL, which is SQLite's, as PostgreSQL takes it."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from itertools import count
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.shop.machines.state import TABLES
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+
+    from cartnet.base.environment import Cursor as AnyCursor
+    from cartnet.postgres.transaction import Transaction
+
+_TABLE: Final = re.compile(r"\b(FROM|INTO|JOIN|UPDATE) (?!SET\b|unnest\b)(\w+)")
+
+_ALL: Final = re.compile(r"SELECT \* FROM (\w+)")
+
+_COLUMNS: Final = [column for table in TABLES.values() for column in table.columns]
+# Numbers take no collation, so a name that is a number in any table is left out.
+_TEXT_NAMES: Final = {each.name for each in _COLUMNS} - {
+    each.name for each in _COLUMNS if each.type != "TEXT"
+}
+_TEXT: Final = rf"\b(?:\w+\.)?(?:{'|'.join(sorted(_TEXT_NAMES))})\b"
+_BYTEWISE: Final = r'\g<0> COLLATE "C"'
+
+_SORT_KEYS: Final = re.compile(r"(?<=ORDER BY ).*?(?= LIMIT | FOR |$)", re.DOTALL)
+
+_COMPARED: Final = re.compile(
+    rf"{_TEXT}(?= (?:[<>]=?|(?:NOT )?(?:LIKE|BETWEEN)) )"
+    rf"|(?:(?<= [<>] )|(?<= [<>]= )|(?<=MIN\()|(?<=MAX\()){_TEXT}"
+    r"|(?:(?<=LOWER\()|(?<=UPPER\())[\w.?]+"
+)
+"""Text whose order or case matters. Equality is the same in all of a database's
+possible collations, and must stay as written to use an index."""
+
+
+@lru_cache(1_000)
+def translated(sql: str, schema: str) -> bytes:
+    """Number the parameters, and give each table its schema.
+
+    Columns are named, since a later release may add some.
+    """
+    sql = _ALL.sub(_named, _bytewise(sql))
+    named = _TABLE.sub(rf'\1 "{schema}".\2', sql)
+    numbers = count(1)
+    return re.sub(r"\?", lambda _: f"${next(numbers)}", named).encode()
+
+
+def _bytewise(sql: str) -> str:
+    """Treat text as SQLite does, whatever the database's collation and locale are.
+
+    SQLite orders text by its bytes, knows the case of ASCII letters only, and ignores
+    that case in ``LIKE``.
+    """
+    sql = _SORT_KEYS.sub(lambda keys: re.sub(_TEXT, _BYTEWISE, keys[0]), sql)
+    return _COMPARED.sub(_BYTEWISE, sql).replace(" LIKE ", " ILIKE ")
+
+
+def _named(found: re.Match[str]) -> str:
+    names = ", ".join(each.name for each in TABLES[found[1]].columns)
+    return f"SELECT {names} FROM {found[1]}"
+
+
+class GroupCursor:
+    """A cursor over the tables of one group, within a transaction."""
+
+    def __init__(self, transaction: Transaction, schema: str) -> None:
+        self._transaction = transaction
+        self._schema = schema
+        self._statement = -1
+        self._fetched = 0
+
+    def execute(self, sql: str, parameters: Iterable[Any] = ()) -> None:
+        """Ask a statement; it is sent once somebody fetches its rows, or later ones."""
+        asked = translated(sql, self._schema)
+        self._statement = self._transaction.ask(asked, tuple(parameters))
+        self._fetched = 0
+
+    def executemany(self, sql: str, parameters: Iterable[Iterable[Any]]) -> None:
+        for each in parameters:
+            self.execute(sql, each)
+
+    def ask(self, sql: str, parameters: Iterable[Any] = ()) -> Callable[[], list[Any]]:
+        """Ask a statement; return what fetches its rows.
+
+        All that is asked by then shares one way there and back.
+        """
+        asked = translated(sql, self._schema)
+        statement = self._transaction.ask(asked, tuple(parameters))
+        return lambda: self._transaction.rows(statement)
+
+    def draw(self, sequence: str) -> Callable[[], int]:
+        """Ask for a sequence's next number; return what fetches it."""
+        rows = self.ask(f"""SELECT nextval('"{self._schema}".{sequence}')""")
+        return lambda: int(rows()[0][0])
+
+    def fetchone(self) -> Any:
+        rows = self.fetchmany(1)
+        return rows[0] if rows else None
+
+    def fetchmany(self, size: int) -> list[Any]:
+        first = self._fetched
+        rows = self._transaction.rows(self._statement)[first : first + size]
+        self._fetched += len(rows)
+        return rows
+
+    def fetchall(self) -> list[Any]:
+        rows = self._transaction.rows(self._statement)
+        first, self._fetched = self._fetched, len(rows)
+        return rows[first:]
+
+
+if TYPE_CHECKING:
+    _cursor: type[AnyCursor] = GroupCursor

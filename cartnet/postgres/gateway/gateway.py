@@ -1,0 +1,178 @@
+"""A balancer that holds nothing: one port, with all groups behind it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, cast
+
+from twisted.internet.defer import Deferred, succeed
+from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.base.limits import DRAIN_SECONDS_MAX
+from cartnet.replication.replica.fault_gate import Gate
+from cartnet.replication.replica.listener import Listener, take_port
+from cartnet.replication.replica.status import Heartbeat, Status
+from cartnet.replication.rpc.handshake import Identity
+from cartnet.shop.api.definitions import decode_arguments
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import NoReturn
+
+    from twisted.internet.interfaces import IListeningPort
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Seams
+    from cartnet.postgres.store import DatabaseStore
+    from cartnet.replication.raft.messages import PeerMessage
+    from cartnet.replication.replica.interfaces import Caller, Calls
+    from cartnet.replication.rpc.requests import Request
+    from cartnet.shop.api.arguments import Supervise
+    from cartnet.supervisor.interfaces import HostedReplica
+
+
+class Front:
+    """One incarnation, as :class:`~cartnet.supervisor.interfaces.HostedReplica`
+    says."""
+
+    begins_anew = tries_again = False
+    waits: str | None = None
+
+    def __init__(
+        self,
+        name: str,
+        store: DatabaseStore,
+        calls: Calls,
+        opened: Callable[[], Deferred[None]],
+        seams: Seams,
+        cluster: str,
+        secrets: tuple[bytes, ...],
+        request_timeout: float,
+        supervise: Callable[[Supervise], Deferred[object]],
+        logger: Logger,
+    ) -> None:
+        """
+        :param store: of the balancers' group.
+        :param calls: what balancers answer; they outlive this.
+        :param opened: fires once they can.
+        :param supervise: does what another process asks of this one's supervisor.
+        """
+        self.name = name
+        self.failed: Deferred[Any] = Deferred()
+        self.gate = Gate(name, seams.clock, logger)
+        self.secrets = secrets
+        self._address = store.group.member(name).address
+        self._store = store
+        self._calls = calls
+        self._opened = opened
+        self._seams = seams
+        self._supervise = supervise
+        self._logger = logger
+        self._identity = Identity(
+            cluster=cluster,
+            group=store.group.name,
+            replica=name,
+            purpose="peer",
+            members=store.group.members_hash,
+            incarnation=seams.token_bytes(8).hex(),
+        )
+        self._began = seams.clock.seconds()
+        self._port: IListeningPort | None = None
+        self._listener = Listener(self, seams, logger, request_timeout, self.gate)
+
+    # --- life ------------------------------------------------------------------------
+
+    def claim(self) -> None:
+        """:raises cartnet.replication.storage.owner.StartError: the port is not to be
+        had."""
+        self._port = take_port(
+            self._seams.network, self.name, self._address, self._listener.factory
+        )
+
+    def start(self) -> Deferred[None]:
+        return self._opened()
+
+    def crash(self) -> Deferred[None]:
+        self._listener.abort()
+        self.gate.open()
+        return self._close_port()
+
+    def drain(self) -> Deferred[None]:
+        self.gate.open()
+        return self._listener.drain()
+
+    def stop(self, *, hand_over: bool = True) -> Deferred[None]:
+        return Deferred.fromCoroutine(self._stop())
+
+    async def _stop(self) -> None:
+        if not self._listener.draining:
+            drained = self.drain()
+            drained.addTimeout(DRAIN_SECONDS_MAX, self._seams.clock)
+            drained.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
+            await drained
+        await self._close_port()
+        await self._listener.close()
+        self._logger.info("stopped")
+
+    def _close_port(self) -> Deferred[None]:
+        port, self._port = self._port, None
+        stopped = None if port is None else port.stopListening()
+        return succeed(None) if stopped is None else stopped
+
+    # --- what the supervisor asks ----------------------------------------------------
+
+    def status(self) -> Status:
+        leads = self._store.leader is not None
+        return Status(
+            self.name,
+            self._address,
+            self._store.group.name,
+            self.gate.state,
+            # In no term: there is none, so that it is told from a replica.
+            role="leader" if leads else "candidate",
+            leader=self.name if leads else None,
+            connections=self._listener.connections,
+            uptime_seconds=round(self._seams.clock.seconds() - self._began, 3),
+            version=self._store.version,
+            speaks=versions.NEWEST,
+            not_ready=self._store.trouble,
+        )
+
+    def transfer(self, target: str) -> NoReturn:
+        raise Refused("conflict", "nobody leads here: the database has the shop")
+
+    # --- what the listener asks ------------------------------------------------------
+
+    def identity(self) -> Identity:
+        return self._identity
+
+    def unwelcome(self, identity: Identity) -> str | None:
+        if identity.purpose == "peer":
+            return "this balancer has no peers: the database has the shop"
+        return None
+
+    def peer_connected(self, identity: Identity) -> NoReturn:
+        raise AssertionError("a peer is unwelcome")
+
+    def peer_message(self, sender: str, message: PeerMessage) -> NoReturn:
+        raise AssertionError("a peer is unwelcome")
+
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        match request.call:
+            case "status" | "heartbeat":
+                decode_arguments(request.call, request.args, trusted=caller.trusted)
+                now = self.status()
+                pulse = Heartbeat(self.name, role=now.role, leader=now.leader)
+                return succeed(now if request.call == "status" else pulse)
+            case "supervise":
+                if not caller.trusted:
+                    raise Refused("forbidden", "only for members of the cluster")
+                asked = decode_arguments("supervise", request.args, trusted=True)
+                return self._supervise(cast("Supervise", asked))
+            case _:
+                return self._calls.call(request, caller)
+
+
+if TYPE_CHECKING:
+    _hosted: type[HostedReplica] = Front

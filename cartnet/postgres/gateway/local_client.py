@@ -1,0 +1,216 @@
+"""A group that this process answers for itself, as calls reach it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.python.failure import Failure
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import RETRY_SECONDS_MAX
+from cartnet.replication.replica.interfaces import Watching
+from cartnet.replication.rpc.requests import NO_ARGUMENTS, Request
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+
+    from cartnet.replication.client.interfaces import Client, Following
+    from cartnet.replication.client.watch import Arguments
+    from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.replica.interfaces import Calls, Subscription
+
+_encode = msgspec.json.Encoder().encode
+
+
+def _raw(value: object) -> msgspec.Raw:
+    return value if isinstance(value, msgspec.Raw) else msgspec.Raw(_encode(value))
+
+
+@dataclass(frozen=True)
+class _Here:
+    """The caller: this process itself."""
+
+    trusted: bool = True
+    address: str = ""
+
+
+_HERE: Final = _Here()
+
+
+class LocalClient:
+    """Hands calls to those who answer them, with nothing in between.
+
+    :ivar group: whose calls they are.
+    :ivar calls: who answers them.
+    """
+
+    def __init__(self, group: Group, calls: Calls, clock: IReactorTime) -> None:
+        self.group = group
+        self.calls = calls
+        self._clock = clock
+        self._feeds: dict[_Feed, None] = {}
+
+    def call(
+        self,
+        call: str,
+        args: Arguments = None,
+        *,
+        session: str | None = None,
+        key: str | None = None,
+        stale: bool = False,
+        resend: bool,
+        deadline: float | None = None,
+    ) -> Deferred[msgspec.Raw]:
+        """Do a call, or fail as the group refuses it, whose deadline counts."""
+        asked = self.ask(call, args, session=session, key=key, stale=stale)
+        return asked.addCallback(_raw)
+
+    def ask(
+        self,
+        call: str,
+        args: Arguments,
+        *,
+        session: str | None = None,
+        key: str | None = None,
+        stale: bool = False,
+    ) -> Deferred[object]:
+        """Do a call, and leave its answer as it is."""
+        args = NO_ARGUMENTS if args is None else _raw(args)
+        return self.calls.call(Request(0, call, args, session, key, stale), _HERE)
+
+    async def call_member(
+        self,
+        name: str,
+        call: str,
+        args: Arguments = None,
+        *,
+        session: str | None = None,
+        timeout: float | None = None,
+    ) -> msgspec.Raw:
+        """:raises Refused: a group that a database has is without members."""
+        raise Refused("unavailable", f"{self.group.name} has no members")
+
+    def watch(
+        self,
+        call: str,
+        resume: Callable[[], Arguments],
+        on_event: Callable[[msgspec.Raw], None],
+        on_state: Callable[[bool], None] | None = None,
+        *,
+        session: str | None = None,
+        on_end: Callable[[Refused], None] | None = None,
+    ) -> Following:
+        """Follow a feed, as :meth:`cartnet.replication.client.group.GroupClient.watch`
+        does."""
+        feed = _Feed(
+            self, self._clock, call, resume, session, on_event, on_state, on_end
+        )
+        self._feeds = {one: None for one in self._feeds if not one.stopped}
+        self._feeds[feed] = None
+        feed.begin()
+        return feed
+
+    def renew(self) -> None:
+        """Have all feeds begin anew: what they follow may be another one by now."""
+        for feed in list(self._feeds):
+            feed.leave()
+
+    def stop(self) -> None:
+        """End all feeds."""
+        for feed in self._feeds:
+            feed.stop()
+
+
+class _Feed:
+    """A feed that is followed, and its own sink.
+
+    :ivar stopped: nothing more will come of it.
+    """
+
+    writable = True
+
+    def __init__(
+        self,
+        client: LocalClient,
+        clock: IReactorTime,
+        call: str,
+        resume: Callable[[], Arguments],
+        session: str | None,
+        on_event: Callable[[msgspec.Raw], None],
+        on_state: Callable[[bool], None] | None,
+        on_end: Callable[[Refused], None] | None,
+    ) -> None:
+        self.stopped = False
+        self._client = client
+        self._clock = clock
+        self._call = call
+        self._resume = resume
+        self._session = session
+        self._on_event = on_event
+        self._on_state = on_state or (lambda followed: None)
+        self._on_end = on_end or (lambda refused: None)
+        self._followed = False
+        self._asking: Deferred[Any] | None = None
+        self._subscription: Subscription | None = None
+        self._again: IDelayedCall | None = None
+
+    def begin(self) -> None:
+        """Ask for it, until it is had."""
+        self._again = None
+        asking = self._asking = self._client.ask(
+            self._call, self._resume(), session=self._session
+        )
+        asking.addCallbacks(self._begun, self._refused)
+
+    def _begun(self, watching: object) -> None:
+        assert isinstance(watching, Watching)
+        self._asking = None
+        if not self.stopped:
+            self._subscription = watching.subscribe(self)
+
+    def _refused(self, reason: Failure) -> None:
+        self._asking = None
+        if self.stopped or reason.check(CancelledError):
+            return
+        refused = reason.value
+        if not isinstance(refused, Refused):
+            reason.raiseException()
+        elif refused.code == "unauthenticated":
+            self.end(refused)
+        else:
+            self._again = self._clock.callLater(RETRY_SECONDS_MAX, self.begin)
+
+    def send(self, event: bytes) -> None:
+        if not self._followed:
+            self._followed = True
+            self._on_state(True)
+        self._on_event(msgspec.Raw(event))
+
+    def end(self, refused: Refused) -> None:
+        self.stop()
+        self._on_end(refused)
+
+    def leave(self) -> None:
+        """Ask anew for what has come since."""
+        subscription, self._subscription = self._subscription, None
+        if subscription is not None:
+            subscription.cancel()
+            self.begin()
+
+    def stop(self) -> None:
+        self.stopped = True
+        subscription, self._subscription = self._subscription, None
+        if subscription is not None:
+            subscription.cancel()
+        if self._again is not None:
+            self._again.cancel()
+            self._again = None
+
+
+if TYPE_CHECKING:
+    _client: type[Client] = LocalClient

@@ -1,0 +1,116 @@
+"""Finds out whether the database commits writes, by committing one regularly."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from psycopg import Error, errors
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.task import deferLater
+
+from cartnet.postgres import restores
+from cartnet.postgres.connection import Lost, ReadOnly
+from cartnet.postgres.transaction import WRITE, Transaction
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+    from twisted.logger import Logger
+
+    from cartnet.postgres.connection import Connection
+    from cartnet.postgres.connections import Connections
+    from cartnet.replication.cluster.topology import Topology
+
+INTERVAL_SECONDS: Final = 2.0
+
+STALLED_SECONDS: Final = 5.0
+"""A database that takes longer to commit a heartbeat is not ready."""
+
+_STALLED: Final = "the database does not commit; its synchronous standby may be away"
+
+
+async def beat(topology: Topology, logger: Logger, connection: Connection) -> None:
+    """Commit one heartbeat, which also makes a restored database safe to use."""
+    skipped = await Transaction(WRITE).run(
+        connection, partial(restores.check, topology)
+    )
+    if skipped:
+        logger.warn(
+            "the database was restored, failed over, crashed or stopped for long, so"
+            " recent orders may be missing: {count} order numbers are skipped",
+            count=skipped,
+        )
+
+
+class Heartbeat:
+    """Keeps ``Connections.trouble`` up to date.
+
+    Reads cannot show that a database is read-only or waits for a standby. ``/readyz``
+    publishes the trouble, so the server's own message goes only to the log.
+    """
+
+    def __init__(
+        self,
+        topology: Topology,
+        connections: Connections,
+        clock: IReactorTime,
+        logger: Logger,
+    ) -> None:
+        self._beat = partial(beat, topology, logger)
+        self._connections = connections
+        self._clock = clock
+        self._logger = logger
+        self._running: Deferred[None] | None = None
+        self._deadline: IDelayedCall | None = None
+
+    def start(self) -> Deferred[None]:
+        """Begin; the result fails if the heartbeat ends on an unexpected error."""
+        self._running = Deferred.fromCoroutine(self._run())
+        return self._running.addErrback(lambda failure: failure.trap(CancelledError))
+
+    def stop(self) -> None:
+        if self._running is not None:
+            self._running.cancel()
+        self._clear_deadline()
+
+    async def _run(self) -> None:
+        while True:
+            if self._deadline is None:
+                self._deadline = self._clock.callLater(
+                    STALLED_SECONDS, self._report, _STALLED
+                )
+            try:
+                # It takes no writer's turn: a busy process is still ready.
+                await self._connections.lend(self._beat)
+            except (errors.LockNotAvailable, errors.DeadlockDetected):
+                pass  # Another process's commit is waiting. The deadline keeps running.
+            except (Lost, Error) as error:
+                self._clear_deadline()
+                self._report(_reason(error), str(error))
+            else:
+                self._clear_deadline()
+                self._report(None)
+            await deferLater(self._clock, INTERVAL_SECONDS)
+
+    def _clear_deadline(self) -> None:
+        deadline, self._deadline = self._deadline, None
+        if deadline is not None and deadline.active():
+            deadline.cancel()
+
+    def _report(self, trouble: str | None, detail: str = "") -> None:
+        if trouble == self._connections.trouble:
+            return
+        self._connections.trouble = trouble
+        if trouble is None:
+            self._logger.info("the database answers again")
+        else:
+            why = f"{trouble}: {detail.strip()}" if detail else trouble
+            self._logger.warn("{why}", why=why)
+
+
+def _reason(error: Exception) -> str:
+    if isinstance(error, ReadOnly):
+        return "the database is read-only"
+    if isinstance(error, Lost):
+        return "the database does not answer"
+    return "the database refuses writes"

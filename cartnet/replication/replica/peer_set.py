@@ -1,0 +1,94 @@
+"""Whom a replica keeps a connection to, and where they are.
+
+Contacts are the members, and guests: whoever else of the group is there. A guest may
+be a removed replica, one that is not added yet, or a leader that was added while this
+replica was away. Guests get the log and answers like members, until a dial fails.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.replication.cluster.topology import Member
+from cartnet.replication.replica.peers import Peers
+
+if TYPE_CHECKING:
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Seams
+    from cartnet.replication.raft.raft import Raft
+    from cartnet.replication.replica.config import Membership
+    from cartnet.replication.replica.peers import PeerEvents
+    from cartnet.replication.rpc.handshake import Identity
+
+
+class Contacts:
+    """Keeps one replica's connections and its Raft's ``others`` in step.
+
+    :ivar peers: the connections.
+    """
+
+    def __init__(
+        self,
+        events: PeerEvents,
+        membership: Membership,
+        raft: Raft,
+        seams: Seams,
+        logger: Logger,
+    ) -> None:
+        group = membership.group
+        self._raft = raft
+        self._book = membership.book
+        self._configured = {each.name: each.address for each in group.members}
+        self._said: dict[str, str] = {}
+        self._logged: dict[str, str] = {}
+        self.peers = Peers(events, group, raft.name, seams, logger, self._unreached)
+        raft.know(*group.names)
+
+    def address(self, name: str) -> str:
+        """Say where a replica is; empty where that is not known."""
+        return (
+            self._configured.get(name)
+            or self._said.get(name)
+            or self._logged.get(name, "")
+        )
+
+    def has_namesake(self, identity: Identity) -> bool:
+        """Whether another file answers where the configuration has this replica."""
+        file = self.peers.file_of(identity.replica)
+        is_other = file not in (None, identity.file)
+        return is_other and identity.replica in self._configured
+
+    def called(self, name: str, address: str = "") -> None:
+        """A proven replica is heard from, which may have said where it is."""
+        if address:
+            self._said[name] = address
+        self._reach(name)
+
+    def regrouped(self) -> None:
+        """Reach whoever the rosters name."""
+        self._logged |= self._members
+        for name in (*self._members, *self._raft.others):
+            self._reach(name)
+            if not self.address(name):
+                self._unreached(name)
+
+    @property
+    def _members(self) -> dict[str, str]:
+        return self._raft.applied_roster.members | self._raft.rosters.latest.members
+
+    def _reach(self, name: str) -> None:
+        address = self.address(name)
+        if name == self._raft.name or not address:
+            return
+        if self._book is not None:
+            self._book.note(name, address)  # TLS asks it whose certificate to expect.
+        self._raft.know(name)
+        self.peers.add(Member(name, address))
+
+    def _unreached(self, name: str) -> None:
+        # The rosters of a new file may be long past: it needs the configuration's.
+        seeks = name in self._configured and not self._raft.admitted
+        if name not in self._members and not seeks:
+            self.peers.drop(name)
+            self._raft.drop(name)

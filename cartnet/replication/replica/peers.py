@@ -1,0 +1,297 @@
+"""This replica's own connections to the other members: its messages leave by them."""
+
+from __future__ import annotations
+
+import errno
+from functools import partial
+from typing import TYPE_CHECKING, Protocol
+
+from twisted.internet import error
+from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
+
+from cartnet.base.limits import (
+    CHALLENGE_BYTES,
+    RECONNECT_SECONDS_MAX,
+    RECONNECT_SECONDS_MIN,
+    SEND_BUFFER_BYTES_MAX,
+)
+from cartnet.replication.rpc.dialer import Connection, dial
+from cartnet.replication.rpc.handshake import Handshake, HelloRefused, NotYet
+from cartnet.replication.rpc.raft_messages import encode_message
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IDelayedCall
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Seams
+    from cartnet.replication.cluster.topology import Group, Member
+    from cartnet.replication.raft.messages import PeerMessage
+    from cartnet.replication.rpc.handshake import Identity
+
+
+def _is_absent(failure: Failure) -> bool:
+    """Whether a dial's failure tells of the member; a hang or a cut does not."""
+    why = failure.value
+    # The port of a dying process takes a connection, and resets it a moment later.
+    if isinstance(why, error.ConnectError) and why.osError == errno.ECONNRESET:
+        return True
+    return isinstance(
+        why, error.ConnectionRefusedError | error.ConnectionClosed | HelloRefused
+    )
+
+
+class PeerEvents(Protocol):
+    """What the connections tell their replica."""
+
+    @property
+    def secrets(self) -> tuple[bytes, ...]: ...
+
+    def identity(self) -> Identity:
+        """What this replica says of itself, now."""
+
+    def mismatch(self, identity: Identity, name: str) -> str | None:
+        """Why who answers cannot be the member ``name``, None if it can."""
+
+    def peer_up(self, name: str, identity: Identity) -> None:
+        """A connection to ``name`` is proven: messages reach it."""
+
+    def peer_lost(self, name: str) -> None:
+        """The connection to ``name`` is gone, and with it what was on its way."""
+
+    def peer_absent(self, name: str) -> None:
+        """``name`` closed the connection, and does not lead where it listened: a hint
+        that its process has crashed."""
+
+
+class Peers:
+    """One connection to each other member, made again whenever it is lost."""
+
+    def __init__(
+        self,
+        events: PeerEvents,
+        group: Group,
+        name: str,
+        seams: Seams,
+        logger: Logger,
+        unreached: Callable[[str], None] = lambda _: None,
+    ) -> None:
+        """
+        :param group: whom to begin with.
+        :param unreached: told to whom a dial has failed.
+        """
+        self._events = events
+        self._make = partial(_Peer, events, seams, logger, unreached)
+        self._ended = False
+        self._peers = {
+            member.name: self._make(member)
+            for member in group.members
+            if member.name != name
+        }
+        self._last: tuple[PeerMessage | None, bytes] = (None, b"")
+
+    def start(self) -> None:
+        """Begin to dial."""
+        for peer in list(self._peers.values()):
+            peer.dial()
+
+    def add(self, member: Member) -> None:
+        """Keep a connection to one more, or to one at another address."""
+        known = self._peers.get(member.name)
+        if not self._ended and (known is None or known.member != member):
+            self.drop(member.name)
+            peer = self._peers[member.name] = self._make(member)
+            peer.dial()
+
+    def drop(self, name: str) -> None:
+        """Cut the connection to one, and dial it no more."""
+        peer = self._peers.pop(name, None)
+        if peer is not None:
+            peer.end(Connection.abort)
+            self._events.peer_lost(name)
+
+    def file_of(self, name: str) -> str | None:
+        """The file of the one that has answered, None without a connection."""
+        peer = self._peers.get(name)
+        return peer.connection.peer.file if peer and peer.connection else None
+
+    def begin_anew(self) -> None:
+        """Say hello to all again, also where a hello is under way."""
+        for name, peer in list(self._peers.items()):
+            self.drop(name)
+            self.add(peer.member)
+
+    def send(self, name: str, message: PeerMessage) -> bool:
+        """Send a message; say whether it is on its way.
+
+        Where there is no connection, or the other side does not read, it is dropped.
+        """
+        peer = self._peers.get(name)
+        connection = None if peer is None else peer.connection
+        if connection is None or connection.unsent_bytes > SEND_BUFFER_BYTES_MAX:
+            return False
+        if self._last[0] is not message:  # What goes to several is encoded once.
+            self._last = (message, encode_message(message))
+        connection.send(self._last[1])
+        return True
+
+    def dial_anew(self, *names: str) -> None:
+        """Say hello again, and hear what these members say of themselves by now.
+
+        By default all.
+        """
+        for name in names or list(self._peers):
+            if name in self._peers:
+                self._peers[name].dial_anew()
+
+    def peer_called(self, name: str) -> None:
+        """A member has dialled this replica: it is there again, so do not wait."""
+        peer = self._peers.get(name)
+        if peer is not None and peer.connection is None:
+            peer.dial()
+
+    def abort(self) -> None:
+        """Close at once."""
+        self._ended = True
+        for peer in self._peers.values():
+            peer.end(Connection.abort)
+
+    def close(self) -> None:
+        """Close once all is sent."""
+        self._ended = True
+        for peer in self._peers.values():
+            peer.end(Connection.close)
+
+
+def _nothing_to_hear(line: bytes) -> None:
+    """A peer answers on its own connection; what comes back on this one is ignored."""
+
+
+class _Peer:
+    """The connection to one member, and the attempts to make it."""
+
+    def __init__(
+        self,
+        events: PeerEvents,
+        seams: Seams,
+        logger: Logger,
+        unreached: Callable[[str], None],
+        member: Member,
+    ) -> None:
+        self.connection: Connection | None = None
+        self.member = member
+        self._events = events
+        self._seams = seams
+        self._unreached = unreached
+        self._logger = logger
+        self._dialling: Deferred[Connection] | None = None
+        self._handshake: Handshake | None = None
+        self._again: IDelayedCall | None = None
+        self._seconds = RECONNECT_SECONDS_MIN
+        self._just_lost = False
+        self._refusal: str | None = None
+        self._ended = False
+
+    def dial(self) -> None:
+        """Connect now, unless an attempt is under way."""
+        if self._ended or self._dialling is not None:
+            return
+        self._stop_waiting()
+        events, name = self._events, self.member.name
+        self._handshake = handshake = Handshake(
+            "dialer",
+            events.identity,
+            self._seams.token_bytes(CHALLENGE_BYTES).hex(),
+            events.secrets,
+            lambda theirs: events.mismatch(theirs, name),
+        )
+        self._dialling = dial(
+            self._seams.network.client(self.member.address),
+            handshake,
+            self._seams.clock,
+            _nothing_to_hear,
+            self._lost,
+            eager=True,
+        )
+        self._dialling.addCallbacks(self._proven, self._failed)
+
+    def dial_anew(self) -> None:
+        """Put another connection in the place of one that stands."""
+        connection, self.connection = self.connection, None
+        if connection is not None:
+            connection.close()
+            self._events.peer_lost(self.member.name)
+        self.dial()
+
+    def end(self, close: Callable[[Connection], None]) -> None:
+        """Dial no more, and close what there is."""
+        self._ended = True
+        self._stop_waiting()
+        if self._dialling is not None:
+            self._dialling.cancel()
+        connection, self.connection = self.connection, None
+        if connection is not None:
+            close(connection)
+
+    def _proven(self, connection: Connection) -> None:
+        self._dialling = None
+        self._seconds = RECONNECT_SECONDS_MIN
+        self._refusal = None
+        self.connection = connection
+        just_lost, self._just_lost = self._just_lost, False
+        self._logger.info("connected to {name}", name=self.member.name)
+        if just_lost and not connection.peer.leads:
+            self._events.peer_absent(self.member.name)
+        self._events.peer_up(self.member.name, connection.peer)
+
+    def _lost(self) -> None:
+        self.connection = None
+        self._logger.info("lost the connection to {name}", name=self.member.name)
+        self._events.peer_lost(self.member.name)
+        # An attempt at once tells a crash from a cut connection.
+        self._just_lost = True
+        self.dial()
+
+    def _failed(self, failure: Failure) -> None:
+        self._dialling = None
+        if self._ended:
+            return
+        just_lost, self._just_lost = self._just_lost, False
+        if failure.check(NotYet):
+            # It dials, too, once it is ready, which ends the wait for it.
+            self._note_refusal(str(failure.value), self._logger.info)
+        elif failure.check(HelloRefused):
+            self._seconds = RECONNECT_SECONDS_MAX
+            self._note_refusal(str(failure.value), self._logger.warn)
+        met = self._handshake.peer if self._handshake is not None else None
+        leads = met is not None and met.leads
+        if just_lost and not leads and _is_absent(failure):
+            self._events.peer_absent(self.member.name)
+        self._wait()
+        self._unreached(self.member.name)
+
+    def _note_refusal(self, reason: str, tell: Callable[..., None]) -> None:
+        if reason != self._refusal:
+            self._refusal = reason
+            tell(
+                "{name} at {address} is not met: {reason}",
+                name=self.member.name,
+                address=self.member.address,
+                reason=reason,
+            )
+
+    def _wait(self) -> None:
+        seconds = self._seconds * self._seams.random.uniform(0.5, 1)
+        self._seconds = min(self._seconds * 2, RECONNECT_SECONDS_MAX)
+        self._again = self._seams.clock.callLater(seconds, self._waited)
+
+    def _waited(self) -> None:
+        self._again = None
+        self.dial()
+
+    def _stop_waiting(self) -> None:
+        if self._again is not None:
+            self._again.cancel()
+            self._again = None

@@ -1,0 +1,16 @@
+"""Line-delimited JSON over TCP or TLS.
+
+Read in this order::
+
+    framing.py        splits bytes into lines
+    strict_json.py    a strict JSON parser that names each fault
+    requests.py       encodes and decodes requests
+    replies.py        encodes and decodes replies and events
+    raft_messages.py  encodes and decodes Raft's messages
+    handshake.py      the handshake between two processes, without I/O
+    dialer.py         connects to a process and runs that handshake
+    resolver.py       resolves host names without blocking
+    endpoints.py      opens the admin and console ports
+    direct_write.py   writes to a socket without waiting for the reactor
+    tls/              certificates and encryption
+"""

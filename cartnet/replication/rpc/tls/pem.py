@@ -1,0 +1,52 @@
+"""Reads certificates from PEM files, which may hold a chain or several authorities."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cryptography.x509 import Certificate
+
+    from cartnet.config.configuration import Tls
+
+
+def for_replica(tls: Tls, name: str) -> Tls:
+    """Return the cluster's TLS settings with ``{replica}`` filled in."""
+    certificate, key, authority = (
+        Path(str(path).replace("{replica}", name))
+        for path in (tls.certificate, tls.key, tls.authority)
+    )
+    return replace(tls, certificate=certificate, key=key, authority=authority)
+
+
+def contents(paths: Iterable[Path]) -> list[bytes | None]:
+    """Return the files' bytes, to detect a renewal. An unreadable file gives None.
+
+    Modification times would miss a change of permissions, and a quick second write.
+    """
+    found: list[bytes | None] = []
+    for path in paths:
+        try:
+            found.append(path.read_bytes())
+        except OSError:
+            found.append(None)
+    return found
+
+
+def read_certificates(path: Path) -> list[Certificate]:
+    """Return every certificate in a file, in order. Keys and comments are skipped.
+
+    :raises OSError: the file cannot be read.
+    :raises ValueError: the file has no certificate, or a malformed one.
+    """
+    # Imported here because it is slow to import, and most clusters have no TLS.
+    from cryptography.x509 import load_pem_x509_certificates
+
+    try:
+        return load_pem_x509_certificates(path.read_bytes())
+    except ValueError:
+        raise ValueError(f"{path} does not contain valid PEM certificates") from None

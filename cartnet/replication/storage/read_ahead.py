@@ -1,0 +1,42 @@
+"""Brings into memory, after a start, what a shard's next commands are likely to need.
+
+An entry whose objects are missing costs a transaction, and holds up all behind it.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.base.limits import (
+    OBJECTS_KEPT_MAX,
+    ROWS_READ_AHEAD_MAX,
+    SESSIONS_READ_AHEAD_MAX,
+)
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.state import Session
+
+if TYPE_CHECKING:
+    from cartnet.base.environment import Cursor
+    from cartnet.replication.storage.transaction import Writer
+
+
+def newest_sessions(cursor: Cursor) -> list[str]:
+    """Return the sessions to read, the newest last."""
+    cursor.execute(
+        "SELECT session FROM sessions ORDER BY ends_at DESC LIMIT ?",
+        (SESSIONS_READ_AHEAD_MAX,),
+    )
+    return [session for (session,) in reversed(cursor.fetchall())]
+
+
+def read_some(writer: Writer, sessions: list[str]) -> None:
+    """Read what goes with the last sessions of a list, and take them out of it."""
+    tables, rows = writer.tables, 0
+    while sessions and rows < ROWS_READ_AHEAD_MAX:
+        rows += 1
+        if (session := tables.get(Session, sessions.pop())) is not None:
+            rows += 1 + len(carts.find(tables, session.username).lines)
+            rows += idempotency.read_ahead(tables, session.username)
+    if tables.held > OBJECTS_KEPT_MAX // 2:  # The rest is for those who do come.
+        sessions.clear()

@@ -1,0 +1,570 @@
+"""A role becomes its services: the only place where the parts meet.
+
+The way through the code starts here: a :class:`~cartnet.config.placement.Plan` says
+what this process runs, and each of its replicas is put together from a file, a Raft, a
+port, and the calls of its kind of group.
+
+What only some processes need is imported where it is put together: imports are most of
+the time that a start takes.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, Any, assert_never
+
+from twisted.internet.defer import Deferred, DeferredLock, succeed
+from twisted.logger import Logger
+
+from cartnet.base.limits import (
+    CHECKED_FIRST_BYTES_MAX,
+    SWITCH_INTERVAL_SECONDS,
+    TICK_SECONDS,
+)
+from cartnet.base.logs.files import LoggedService, Logs
+from cartnet.base.logs.terminal import warn
+from cartnet.replication.client.discovery import Finding, tell_differences
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.timing import Ticks
+from cartnet.replication.replica.config import Membership
+from cartnet.replication.replica.fault_gate import Gate
+from cartnet.replication.replica.gated_environment import gated
+from cartnet.replication.rpc.tls.expiry import certificate_expiries, expiry_warnings
+from cartnet.replication.storage.owner import Owner, StartError
+from cartnet.server.background_jobs import beside_inventory, link_mail
+from cartnet.server.process import Process
+from cartnet.server.system_environment import outside
+from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
+from cartnet.shop.api.admin_commands import RUN_REPLICA
+from cartnet.shop.api.missing_shards import ShardCheck
+from cartnet.shop.catalogue.cache import Catalogue
+from cartnet.supervisor.child import command
+from cartnet.supervisor.child_processes import ChildProcesses
+from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.in_process import InProcess
+from cartnet.supervisor.membership_admin import Seating, warn_of_other_members
+
+if TYPE_CHECKING:
+    from twisted.application.service import IService
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Seams
+    from cartnet.config.configuration import Configuration
+    from cartnet.config.placement import Plan
+    from cartnet.ops.backups.schedule import Schedule
+    from cartnet.postgres.gateway.local_client import LocalClient
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.replica.interfaces import Calls
+    from cartnet.replication.replica.replica import Replica
+    from cartnet.replication.rpc.handshake import Purpose
+    from cartnet.server.postgres_groups import DatabaseGroups
+    from cartnet.shop.api.arguments import Supervise
+    from cartnet.supervisor.interfaces import HostedReplica, Supervisor
+    from cartnet.web.console import Console
+
+
+def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
+    """Make what ``twistd`` runs.
+
+    :param background: whether it will run without the terminal that it is made at.
+    :raises StartError: the log files cannot be had.
+    """
+    configuration = plan.configuration
+    try:
+        logs = Logs(configuration.logs)
+    except OSError as error:
+        raise _no_log(error) from None
+    bare = outside(reactor, plan.interfaces, plan.bound)
+    book = Book(configuration.topology)
+    seams = secured(configuration, bare, (*plan.replicas, "console")[0], book)
+    logger = Logger("cartnet.process", observer=logs.process)
+    read_log = partial(seams.in_thread, logs.tail)
+    health = process_health(plan, reactor, seams, book, logger)
+    groups: DatabaseGroups | None = None
+    if configuration.engine is not None:
+        groups = database_groups(
+            plan,
+            reactor,
+            seams,
+            health.schedule,
+            logger,
+            lambda why: process.broken(why),
+        )
+    supervisor: InProcess | ChildProcesses
+    if plan.processes:
+        supervisor = ChildProcesses(
+            seams.clock,
+            reactor,
+            configuration.topology,
+            plan.replicas,
+            lambda name: command(name, plan.options(name)),
+            read_log,
+            logger,
+        )
+    else:
+        # A dozen writer threads hand the interpreter to each other and to the reactor:
+        # each hand-over waits for this long.
+        sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
+        replicas = Replicas(
+            plan, bare, logs, groups=groups, reactor=reactor, book=book, health=health
+        )
+        supervisor = replicas.supervisor = InProcess(
+            seams.clock,
+            configuration.topology,
+            plan.replicas,
+            replicas.assemble,
+            read_log,
+            logger,
+            emptied=lambda why: process.emptied(why),
+            chaos=configuration.chaos,
+            complete=health.added_to,
+        )
+
+    def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:
+        if groups is not None:
+            return groups.clients
+        return group_clients(configuration, seams, name, book=book)
+
+    if health.schedule is not None:
+        inventory = clients("backup")[configuration.topology.inventory.name]
+        _run_schedule(health.schedule, inventory, groups, reactor)
+    asked = group_clients(configuration, seams, "admin", book=book)
+    seen: Mapping[str, GroupClient | LocalClient] = asked
+    if groups is None:
+        tell_differences(book, configuration.source, logger)
+        warn_of_other_members(book, configuration.source, partial(warn, logger))
+        finding = Finding(book, asked, seams.clock)
+        reactor.callWhenRunning(finding.start)
+        reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
+    else:
+        # Other processes' balancers are asked how they are.
+        balancers = configuration.topology.balancers.name
+        seen = {**groups.clients, balancers: asked[balancers]}
+    cluster = cluster_view(plan, seams, supervisor, seen, book)
+    console = make_console(plan, reactor, seams, cluster, clients, health, logger)
+    process = Process(
+        plan,
+        reactor,
+        seams,
+        supervisor,
+        cluster,
+        console,
+        logs,
+        logger,
+        background=background,
+    )
+    service = LoggedService(logs.process, process)
+    expiry_warnings(plan, seams, logger).setServiceParent(service)
+    return service
+
+
+def process_health(
+    plan: Plan, reactor: Any, seams: Seams, book: Book, logger: Logger
+) -> ProcessHealth:
+    """Assemble the checks of this process. The caller starts the backup schedule."""
+    configuration, topology = plan.configuration, plan.configuration.topology
+    shard_check = schedule = None
+    if configuration.engine is None:
+        clients = group_clients(configuration, seams, "admin", book=book)
+        witnesses = [clients[topology.balancers.name], clients[topology.inventory.name]]
+        shard_check = ShardCheck(configuration, witnesses, seams, logger)
+        reactor.callWhenRunning(shard_check.start)
+        reactor.addSystemEventTrigger("before", "shutdown", shard_check.stop)
+    hosts_inventory = not plan.processes and {*plan.replicas} & {
+        *topology.inventory.names
+    }
+    if configuration.backups and (configuration.engine is not None or hosts_inventory):
+        from cartnet.ops.backups.schedule import Schedule
+
+        schedule = Schedule(configuration, reactor, seams, logger)
+    return ProcessHealth(
+        seams, shard_check, schedule, partial(certificate_expiries, plan)
+    )
+
+
+def _run_schedule(
+    schedule: Schedule, inventory: Client, groups: DatabaseGroups | None, reactor: Any
+) -> None:
+    """Run the backup schedule from the time that the inventory can be asked."""
+
+    def start() -> None:
+        opened = succeed(None) if groups is None else groups.open()
+        opened.addCallback(lambda _: schedule.start(inventory))
+
+    reactor.callWhenRunning(start)
+    reactor.addSystemEventTrigger("before", "shutdown", schedule.stop)
+
+
+def secured(
+    configuration: Configuration, seams: Seams, name: str, book: Book | None = None
+) -> Seams:
+    """Have ``name`` speak TLS with the cluster's replicas, where that is wanted.
+
+    :raises StartError: its certificate is of no use.
+    """
+    if configuration.tls is None:
+        return seams
+    from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
+
+    try:
+        credentials = Credentials(configuration.tls, name)
+    except (OSError, TypeError, ValueError) as error:
+        raise StartError(
+            f"{configuration.source}: [cluster] tls_certificate, tls_key and"
+            f" tls_authority are of no use to {name}: {error}"
+        ) from None
+    network = SecureNetwork(
+        seams.network, credentials, book or Book(configuration.topology), seams.clock
+    )
+    return replace(seams, network=network, edge=credentials)
+
+
+def database_groups(
+    plan: Plan,
+    reactor: Any,
+    seams: Seams,
+    schedule: Schedule | None,
+    logger: Logger,
+    broken: Callable[[Failure], None],
+) -> DatabaseGroups:
+    """The groups whose objects a database has; they open with the reactor.
+
+    :raises StartError: what speaks to it is not installed.
+    """
+    # Here, since what it needs is installed for it alone.
+    try:
+        from cartnet.server.postgres_groups import DatabaseGroups
+    except ImportError as error:
+        raise StartError(
+            f"[cluster] engine needs what is not installed ({error}): run"
+            " pip install '.[postgresql]' in the checkout of cartnet"
+        ) from None
+
+    passwords = Passwords(Argon2Hasher(), seams.in_thread, seams.token_bytes)
+    name = plan.replicas[0] if plan.replicas else "console"
+    groups = DatabaseGroups(
+        name,
+        plan.configuration,
+        reactor,
+        seams,
+        passwords,
+        logger,
+        broken,
+        partial(beside_inventory, schedule=schedule),
+        link_mail(plan.configuration, reactor, seams, logger),
+    )
+    reactor.callWhenRunning(groups.open)
+    reactor.addSystemEventTrigger("after", "shutdown", groups.stop)
+    return groups
+
+
+def cluster_view(
+    plan: Plan,
+    seams: Seams,
+    supervisor: Supervisor,
+    clients: Mapping[str, GroupClient | LocalClient],
+    book: Book,
+) -> Cluster:
+    """What the admin line sees: every replica, wherever it runs."""
+
+    def run_command(name: str) -> str:
+        options = plan.options(name) if name in book.filed.names else ()
+        return " ".join([RUN_REPLICA, name, *options])
+
+    return Cluster(
+        seams.clock,
+        seams.network,
+        book,
+        Seating(plan, book, clients),
+        supervisor,
+        clients,
+        run_command,
+        group_clients(plan.configuration, seams, "admin", "supervisor", book),
+        chaos=plan.configuration.chaos,
+    )
+
+
+def make_console(
+    plan: Plan,
+    reactor: Any,
+    seams: Seams,
+    cluster: Cluster,
+    clients: Callable[[str], Mapping[str, GroupClient | LocalClient]],
+    health: ProcessHealth,
+    logger: Logger,
+) -> Console | None:
+    """Make the console, where this process is to serve one."""
+    if plan.console is None:
+        return None
+    # Here, since it costs a moment to import, and Klein installs the reactor.
+    from cartnet.web.console import Console
+
+    return Console(
+        plan.console,
+        plan.configuration,
+        reactor,
+        seams,
+        cluster,
+        clients("console"),
+        health,
+        logger,
+    )
+
+
+def group_clients(
+    configuration: Configuration,
+    seams: Seams,
+    name: str,
+    purpose: Purpose = "client",
+    book: Book | None = None,
+) -> dict[str, GroupClient]:
+    """A client of every group, by the group's name; ``name`` is who calls."""
+    return {
+        group.name: GroupClient(
+            group,
+            seams,
+            configuration.topology.cluster,
+            configuration.secrets,
+            name,
+            configuration.timing.request_timeout,
+            purpose,
+            book,
+        )
+        for group in configuration.topology.groups
+    }
+
+
+def _no_log(error: OSError) -> StartError:
+    return StartError(
+        f"cannot write logs into {error.filename}: {error.strerror}; change `logs` in"
+        " the configuration, or its permissions"
+    )
+
+
+class Replicas:
+    """Makes the replicas of this process, incarnation after incarnation.
+
+    :ivar supervisor: whom they ask for what other processes want done to this one's.
+    """
+
+    supervisor: InProcess
+
+    def __init__(
+        self,
+        plan: Plan,
+        seams: Seams,
+        logs: Logs,
+        hasher: Hasher | None = None,
+        groups: DatabaseGroups | None = None,
+        reactor: Any = None,
+        checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
+        book: Book | None = None,
+        health: ProcessHealth | None = None,
+    ) -> None:
+        """
+        :param reactor: what connects to webhooks and mail servers, if there are any.
+        :param hasher: of passwords; argon2id by default.
+        :param groups: where a database has the groups' objects: what answers for them.
+        :param checked_first_bytes: with a larger file a replica starts unchecked.
+        :param book: the process's; by default they share one of their own.
+        :param health: the process's; without it, backups and the shard check are off.
+        """
+        self._shard_check = health.shard_check if health else None
+        self._schedule = health.schedule if health else None
+        self._book = book or Book(plan.configuration.topology)
+        self._checked_first_bytes = checked_first_bytes
+        self._reactor = reactor
+        self._groups = groups
+        self._plan = plan
+        self._seams = seams
+        self._logs = logs
+        self._passwords = Passwords(
+            hasher or Argon2Hasher(), seams.in_thread, seams.token_bytes
+        )
+        self._recounts = DeferredLock()
+
+    def assemble(self, name: str) -> HostedReplica:
+        """Put together what is to run as ``name``.
+
+        :raises StartError: its log file cannot be had.
+        """
+        if self._groups is None:
+            return self.make(name)
+        from cartnet.postgres.gateway.gateway import Front
+
+        configuration = self._plan.configuration
+        seams = secured(configuration, self._seams, name)
+        return Front(
+            name,
+            self._groups.directory,
+            self._groups.balancers,
+            self._groups.open,
+            seams,
+            configuration.topology.cluster,
+            configuration.secrets,
+            configuration.timing.request_timeout,
+            partial(self._supervise, name),
+            self._logger(name, lambda: 0),
+        )
+
+    def _logger(self, name: str, term: Callable[[], int]) -> Logger:
+        try:
+            return self._logs.replica_logger(name, term)
+        except OSError as error:
+            raise _no_log(error) from None
+
+    def make(self, name: str) -> Replica:
+        """Put one incarnation together; it touches nothing but its log file before it
+        is claimed.
+
+        :raises StartError: that cannot be had.
+        """
+        from cartnet.replication.replica.replica import Replica
+        from cartnet.replication.storage.storage import Storage
+
+        configuration = self._plan.configuration
+        timing = configuration.timing
+        group = configuration.topology.group_of(name)
+        logger = self._logger(name, lambda: replica.term)
+        gate = Gate(name, self._seams.clock, logger)
+        seams = gated(secured(configuration, self._seams, name, self._book), gate)
+        membership = Membership(
+            cluster=configuration.topology.cluster,
+            group=group,
+            name=name,
+            secrets=configuration.secrets,
+            ticks=Ticks.of(timing.heartbeat, timing.election_timeout, TICK_SECONDS),
+            lexical=configuration.prefer == "lexical",
+            request_timeout=timing.request_timeout,
+            log_kept=timing.log_kept,
+            book=self._book,
+        )
+        storage = Storage(
+            self._plan.database(name),
+            seams.disk,
+            machine_for(group.kind),
+            Owner.of(configuration.topology.cluster, group, name),
+            seams.token_bytes,
+            self._checked_first_bytes,
+        )
+        clients = group_clients(configuration, seams, name, book=self._book)
+        catalogue = Catalogue(clients[configuration.topology.inventory.name])
+        replica = Replica(
+            membership,
+            seams,
+            storage,
+            partial(self._calls, group, seams, clients, catalogue, logger),
+            partial(self._supervise, name),
+            self._recounts,
+            logger,
+            clients=tuple(clients.values()),
+            started=catalogue.start if group.kind == "balancer" else None,
+            gate=gate,
+        )
+        return replica
+
+    def _supervise(self, via: str, asked: Supervise) -> Deferred[object]:
+        """Do what another process asks of this one, through the port of ``via``."""
+        return Deferred.fromCoroutine(
+            self.supervisor.call(
+                asked.command,
+                asked.replica or via,
+                via=via,
+                target=asked.target,
+                lines=asked.lines,
+            )
+        )
+
+    def _calls(
+        self,
+        group: Group,
+        seams: Seams,
+        clients: Mapping[str, GroupClient],
+        catalogue: Catalogue,
+        logger: Logger,
+        store: Store,
+        broken: Callable[[Failure], None],
+    ) -> Calls:
+        """What a replica of ``group`` answers, over its objects."""
+        configuration = self._plan.configuration
+        topology, timeout = configuration.topology, configuration.timing.request_timeout
+        match group.kind:
+            case "balancer":
+                from cartnet.shop.api.directory_handlers import (
+                    DirectoryCalls,
+                    located_by,
+                )
+                from cartnet.shop.api.router import Router
+
+                located = located_by(store, seams.clock)
+                router = Router(
+                    topology,
+                    clients,
+                    catalogue,
+                    seams,
+                    timeout,
+                    logger,
+                    located,
+                    lambda: store.version,
+                    configuration.shop,
+                    configuration.mails_links,
+                    self._shard_check,
+                )
+                shards = [shard.name for shard in topology.shards]
+                return DirectoryCalls(
+                    store, router, shards, seams, timeout, logger, broken
+                )
+            case "shard":
+                from cartnet.shop.api.shard_handlers import ShardCalls
+
+                inventory = clients[topology.inventory.name]
+                return ShardCalls(
+                    store,
+                    seams,
+                    inventory,
+                    self._passwords,
+                    timeout,
+                    logger,
+                    broken,
+                    configuration.shop,
+                    link_mail(configuration, self._reactor, seams, logger),
+                )
+            case "inventory":
+                from cartnet.shop.accounts.password_file import PasswordFile
+                from cartnet.shop.api.inventory_handlers import InventoryCalls
+
+                return InventoryCalls(
+                    store,
+                    seams,
+                    self._passwords,
+                    timeout,
+                    logger,
+                    broken,
+                    operator_password=configuration.operator_password,
+                    first_password=PasswordFile(
+                        configuration.operator_password_file, store.name
+                    ),
+                    beside=beside_inventory(
+                        configuration,
+                        self._reactor,
+                        seams,
+                        clients,
+                        store,
+                        logger,
+                        broken,
+                        schedule=self._schedule,
+                        shard_check=self._shard_check,
+                    ),
+                    receivers=configuration.receivers,
+                    shop=configuration.shop,
+                )
+            case _:
+                assert_never(group.kind)

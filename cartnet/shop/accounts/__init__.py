@@ -1,0 +1,25 @@
+"""Accounts, sessions, passwords and staff rights.
+
+Read in this order::
+
+    rules.py           accounts and sessions in the state machine
+    shard_rules.py     applies a shard's account commands, including resets
+    deletion.py        deletes accounts, and guests who have left
+    adoption.py        moves a guest's orders to a new account
+    directory.py       the state machine that assigns usernames to shards
+    staff_rules.py     staff rights and API tokens in the state machine
+    usernames.py       valid, equal and confusable usernames
+    session_tokens.py  creates and recognises session tokens
+    passwords.py       hashes passwords off the reactor
+    logins.py          handles login, logout and whoami
+    idle_sessions.py   ends sessions that are not used
+    handlers.py        handles account calls in their group
+    routes.py          routes account calls at a balancer
+    shard_locator.py   finds and caches the shard of a username
+    session_cache.py   caches the user of a session, for audit and rate limits
+    rights.py          checks a caller's rights at a balancer
+    staff_handlers.py  handles staff and token calls in the inventory
+    staff_routes.py    routes staff and token calls at a balancer
+    operator.py        creates the operator's account
+    password_file.py   the file with the operator's first password
+"""

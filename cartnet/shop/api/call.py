@@ -1,0 +1,174 @@
+"""What the definition of a call says, and how arguments are held against it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, Final, Literal, get_type_hints
+
+import msgspec
+
+from cartnet.base.errors import Code, Refused
+from cartnet.base.quoting import shown
+from cartnet.replication.rpc.strict_json import BACKSLASH, COLON, NotJson, read_exactly
+from cartnet.shop.accounts.staff_rules import Right
+from cartnet.shop.api.arguments import (
+    TRUSTED_FIELDS,
+    Arguments,
+    Take,
+    described,
+    fields_of,
+)
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.inventory_commands import TakeLine
+
+Asker = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
+"""Who may ask: shoppers have carts; staff is the operator, and whoever has a token with
+the right for the call; a user is a shopper or staff; and a replica any process that has
+proved the cluster's secret."""
+
+Via = Literal["session", "account", "order", "catalogue", "inventory"]
+"""To whom a balancer passes a call on: the group that gave the session out; the shard
+of the account that ``user`` names, or of the ``order``; the inventory, which is told
+who changes the catalogue; or the inventory, which takes the balancer's word."""
+
+_SECRET_FIELDS: Final = frozenset(
+    {"password", "new_password", "reset_token", "access_key"}
+)
+
+
+@dataclass(eq=False)
+class Call:
+    """One call: what the line protocol, HTTP, WebSockets and all groups know of it.
+
+    :ivar arguments: their struct.
+    :ivar asker: who may ask.
+    :ivar does: for the documentation; its first sentence is a summary.
+    :ivar answer: its struct; None where it is ``{}``.
+    :ivar http: method, path and, if it creates something, status. ``{id=order}`` is the
+        argument ``order``; those not in the path are a GET's query, or else the body.
+    :ivar refusals: error codes of its own, besides those that any call may give.
+    :ivar via: None where a balancer has code of its own for it, or does not serve it.
+    :ivar reads: it changes nothing, and its answer may be ``stale``.
+    :ivar large: its answer may fill a line.
+    :ivar right: what staff needs for it.
+    """
+
+    name: str
+    arguments: type[Arguments]
+    asker: Asker
+    does: str = ""
+    answer: type[msgspec.Struct] | None = None
+    http: str | None = None
+    refusals: tuple[Code, ...] = ()
+    via: Via | None = None
+    reads: bool = False
+    large: bool = False
+    right: Right | None = None
+
+    def __post_init__(self) -> None:
+        self.command = self.arguments.logged_as
+        hints = get_type_hints(self.arguments, include_extras=True)
+        fields = msgspec.structs.fields(self.arguments)
+        self._forms = {each.name: hints[each.name] for each in fields}
+        optional = (each for each in fields if not each.required)
+        self._optional = {each.name: each.default for each in optional}
+        self._required_count = len(self._forms) - len(self._optional)
+        self._has_trusted_fields = not TRUSTED_FIELDS.isdisjoint(self._forms)
+        self._decode = msgspec.json.Decoder(self.arguments).decode
+        fields_kept = self.command.__struct_fields__ if self.command else ()
+        self._kept = [name for name in fields_kept if name in self._forms]
+
+    def decode(self, line: bytes, *, trusted: bool) -> Arguments:
+        """Check arguments: quickly, else exactly.
+
+        :raises Refused: ``bad_request``.
+        """
+        if BACKSLASH not in line:
+            try:
+                decoded: Arguments = self._decode(line)
+            except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+                pass
+            else:
+                # As many colons as fields are present: no key stands twice.
+                colons = line.count(COLON)
+                if colons == self._required_count:
+                    return decoded
+                may_have_all = trusted or not self._has_trusted_fields
+                if may_have_all and colons == self._present_count(decoded):
+                    return decoded
+        return self._decode_exactly(line, trusted)
+
+    def commanded(
+        self, session: str | None, key: str | None, args: Arguments
+    ) -> KeyedCommand:
+        """Make what the log is given; ``session`` is as the log knows it."""
+        assert self.command is not None, "others say themselves what to do"
+        return self.command(session, key, *[getattr(args, name) for name in self._kept])
+
+    def _present_count(self, decoded: Any) -> int:
+        """How many fields were certainly present, those of lines included."""
+        count = self._required_count
+        for name, default in self._optional.items():
+            count += getattr(decoded, name) != default
+        if self.arguments is Take:
+            count += len(TakeLine.__struct_fields__) * len(decoded.lines)
+        return count
+
+    def _decode_exactly(self, line: bytes, trusted: bool) -> Arguments:
+        try:
+            exact = read_exactly(line)
+        except NotJson as error:
+            raise Refused("bad_request", f"args is not JSON: {error}") from None
+        if exact.fault is not None:
+            raise Refused("bad_request", exact.fault)
+        given = exact.value
+        if not isinstance(given, dict):
+            raise Refused("bad_request", f"args must be an object, not {shown(given)}")
+        forms = self._forms
+        if not trusted:
+            forms = {name: forms[name] for name in forms.keys() - TRUSTED_FIELDS}
+        complaint = self._complaint(given, forms)
+        if complaint is not None:
+            raise Refused("bad_request", complaint)
+        try:
+            return msgspec.convert(given, self.arguments)
+        except msgspec.ValidationError as error:
+            # Only the struct's own checks are left, and they speak to people.
+            raise Refused("bad_request", str(error)) from None
+
+    def _complaint(self, given: dict[str, Any], forms: dict[str, Any]) -> str | None:
+        for name in given:
+            if name not in forms:
+                known = ", ".join(n for n in self._forms if n in forms) or "none"
+                return f"{self.name} has no argument {shown(name)}; it takes: {known}"
+        for name in (name for name in self._forms if name in forms):
+            if name not in given:
+                if name not in self._optional:
+                    form = described(forms[name])
+                    return f"{name} is missing; it must be {form}"
+                continue
+            try:
+                msgspec.convert(given[name], forms[name])
+            except msgspec.ValidationError:
+                return _wrong(name, given[name], forms[name])
+        return None
+
+
+def _wrong(name: str, value: Any, form: Any) -> str:
+    """Say what would be right: of an object that is wrong, in the first such field."""
+    if isinstance(value, dict) and (inner := fields_of(form)):
+        for field in value:
+            if field not in inner:
+                known = ", ".join(inner)
+                return f"{name} has no field {shown(field)}; it takes: {known}"
+            try:
+                msgspec.convert(value[field], inner[field])
+            except msgspec.ValidationError:
+                return _wrong(f"{name}.{field}", value[field], inner[field])
+    wrong = f"{name} must be {described(form)}"
+    return wrong if name in _SECRET_FIELDS else f"{wrong}, not {shown(value)}"
+
+
+def by_name(*calls: Call) -> dict[str, Call]:
+    """Make a table of calls."""
+    return {call.name: call for call in calls}

@@ -1,0 +1,632 @@
+"""Every call, defined once: its name, its arguments, who may ask, what comes back.
+
+The line protocol, HTTP with its description, WebSockets, the router, the logs and the
+tables of the documentation all go by this.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from cartnet.base.errors import Refused
+from cartnet.base.quoting import shown
+from cartnet.shop.api import arguments, responses
+from cartnet.shop.api.arguments import Arguments
+from cartnet.shop.api.call import Call, Via, by_name
+from cartnet.shop.machines import commands, inventory_commands
+from cartnet.shop.machines import results as shop
+
+SHOPPING: Final = by_name(
+    Call(
+        "create_account",
+        arguments.CreateAccount,
+        "anyone",
+        "Create an account. With `keep_orders` and a guest's session, the guest's"
+        " orders move to it",
+        responses.Account,
+        http="POST /accounts 201",
+        refusals=("username_taken", "rate_limited", "conflict"),
+    ),
+    Call(
+        "create_guest",
+        arguments.Nothing,
+        "anyone",
+        "Shop without an account: gives a session, as `login` does",
+        responses.GuestSession,
+        http="POST /session/guest 201",
+        refusals=("forbidden", "rate_limited"),
+    ),
+    Call(
+        "login",
+        arguments.Login,
+        "anyone",
+        "Log in: returns the session's token, which HTTP also sets as a cookie",
+        responses.Session,
+        http="POST /session",
+        refusals=("unauthenticated", "rate_limited"),
+    ),
+    Call("logout", arguments.Nothing, "user", "Log out", http="DELETE /session"),
+    # A browser without a session may ask, and hears that it has none.
+    Call(
+        "whoami",
+        arguments.Nothing,
+        "anyone",
+        "Whose session this is",
+        responses.Whoami,
+        http="GET /session",
+        via="session",
+        reads=True,
+    ),
+    Call(
+        "get_inventory",
+        arguments.GetInventory,
+        "anyone",
+        "All items by id, with their prices and stock",
+        responses.Items,
+        http="GET /inventory",
+        reads=True,
+        large=True,
+    ),
+    Call(
+        "get_item",
+        arguments.GetItem,
+        "anyone",
+        "An item, with what its page says of it",
+        responses.ShownItem,
+        http="GET /items/{item}",
+        refusals=("not_found",),
+        reads=True,
+    ),
+    Call(
+        "watch_inventory",
+        arguments.WatchInventory,
+        "anyone",
+        "Follow the inventory, by events. Over 32 watches are `overloaded`",
+        refusals=("overloaded",),
+    ),
+    Call(
+        "get_cart",
+        arguments.Nothing,
+        "shopper",
+        "The cart",
+        responses.PricedCart,
+        http="GET /cart",
+        via="session",
+        reads=True,
+    ),
+    Call(
+        "add_to_cart",
+        arguments.of(commands.AddToCart),
+        "shopper",
+        "Add to the cart; an item already there accumulates",
+        responses.PricedCart,
+        http="POST /cart/items",
+        refusals=("not_found", "conflict", "too_large"),
+    ),
+    Call(
+        "set_quantity",
+        arguments.SetQuantity,
+        "shopper",
+        "Set an item's quantity; 0 removes it",
+        responses.PricedCart,
+        http="PUT /cart/items/{item}",
+        refusals=("not_found", "conflict", "too_large"),
+    ),
+    Call(
+        "remove_from_cart",
+        arguments.of(commands.RemoveFromCart),
+        "shopper",
+        "Remove an item from the cart",
+        responses.PricedCart,
+        http="DELETE /cart/items/{item}",
+        refusals=("conflict",),
+        via="session",
+    ),
+    Call(
+        "merge_cart",
+        arguments.MergeCart,
+        "shopper",
+        "Put all of some items into the cart, or none",
+        responses.PricedCart,
+        http="POST /cart/merge",
+        refusals=("not_found", "conflict", "too_large"),
+    ),
+    Call(
+        "checkout",
+        arguments.Checkout,
+        "shopper",
+        "Order what is in the cart: all of it, or nothing. `version` is of the cart"
+        " that the shopper sees; `too_large` is more than may be unpaid",
+        responses.PlacedOrder,
+        http="POST /checkout 201",
+        refusals=(
+            "out_of_stock",
+            "price_changed",
+            "cart_changed",
+            "empty_cart",
+            "conflict",
+            "too_large",
+        ),
+    ),
+    Call(
+        "list_orders",
+        arguments.ListOrders,
+        "shopper",
+        "Orders, newest first. `next` is an id for `before`, or null",
+        responses.OrdersPage,
+        http="GET /orders",
+        refusals=("not_found",),
+        via="session",
+        reads=True,
+        large=True,
+    ),
+    Call(
+        "get_order",
+        arguments.GetOrder,
+        "user",
+        "One order",
+        responses.PlacedOrder,
+        http="GET /orders/{id=order}",
+        refusals=("not_found",),
+        right="orders",
+        reads=True,
+    ),
+    Call(
+        "view_order",
+        arguments.ViewOrder,
+        "anyone",
+        "One order, for whoever has its private link",
+        responses.PlacedOrder,
+        http="POST /orders/{id=order}/view",
+        refusals=("not_found",),
+    ),
+    Call(
+        "cancel_order",
+        arguments.of(commands.CancelOrder),
+        "user",
+        "Cancel an order, or take back one that was shipped; its stock is back then."
+        " Shoppers cancel what is unpaid",
+        responses.PlacedOrder,
+        http="POST /orders/{id=order}/cancel",
+        refusals=("not_found", "conflict"),
+        right="orders",
+    ),
+    Call(
+        "get_shop",
+        arguments.Nothing,
+        "anyone",
+        "The shop's name, and what it asks for. `mail` is whether it mails links to"
+        " new passwords",
+        responses.ShopInfo,
+        http="GET /shop",
+    ),
+    Call(
+        "cancel",
+        arguments.Cancel,
+        "anyone",
+        "End the watch with this `id`; nothing follows on it",
+        refusals=("not_found",),
+    ),
+    Call("ping", arguments.Nothing, "anyone", "Do nothing"),
+    Call(
+        "status",
+        arguments.Nothing,
+        "anyone",
+        "The replica's state; at replica ports only",
+        responses.OwnState,
+    ),
+    Call(
+        "heartbeat",
+        arguments.Nothing,
+        "anyone",
+        "Only `replica`, `term`, `role` and `leader`; at replica ports only",
+        responses.OwnState,
+    ),
+)
+
+ACCOUNTS: Final = by_name(
+    Call(
+        "get_rights",
+        arguments.Nothing,
+        "user",
+        "What whoever asks may do besides shopping",
+        responses.MyRights,
+        http="GET /session/rights",
+    ),
+    Call(
+        "get_account",
+        arguments.OfAccount,
+        "user",
+        "An account; staff names whose. `sessions` is how many it has",
+        responses.OwnAccount,
+        http="GET /account",
+        refusals=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "change_account",
+        arguments.ChangeAccount,
+        "user",
+        "Set where an account gets its mail. An empty text takes the address away",
+        responses.OwnAccount,
+        http="PATCH /account",
+        refusals=("not_found", "rate_limited", "unauthenticated"),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "change_password",
+        arguments.ChangePassword,
+        "user",
+        "Set another password, which ends the account's other sessions",
+        responses.OwnAccount,
+        http="POST /account/password",
+        refusals=("rate_limited", "conflict", "unauthenticated"),
+    ),
+    Call(
+        "end_sessions",
+        arguments.OfAccount,
+        "user",
+        "Log an account out everywhere",
+        http="POST /account/sessions/end",
+        refusals=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "delete_account",
+        arguments.DeleteAccount,
+        "user",
+        "Forget an account; its orders stay, without its user. A `conflict` while"
+        " orders are under way",
+        http="DELETE /account",
+        refusals=("not_found", "conflict", "rate_limited"),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "request_reset",
+        arguments.RequestReset,
+        "anyone",
+        "Have a link mailed that sets an account's password. The answer is the same"
+        " without such an account; `forbidden` where the shop sends no mail",
+        http="POST /password-reset",
+        refusals=("rate_limited", "forbidden"),
+    ),
+    Call(
+        "reset_password",
+        arguments.ResetPassword,
+        "anyone",
+        "Set an account's password by a link, which ends all sessions. `reset_token`"
+        " is the link's end",
+        http="PUT /password-reset",
+        refusals=("not_found", "rate_limited"),
+    ),
+    Call(
+        "create_reset",
+        arguments.CreateReset,
+        "staff",
+        "Make a link that sets an account's password, for the staff to pass on",
+        responses.ResetLink,
+        http="POST /password-reset/link",
+        refusals=("not_found",),
+        via="account",
+        right="customers",
+    ),
+)
+
+CATALOGUE: Final = by_name(
+    Call(
+        "put_item",
+        arguments.of(inventory_commands.PutItem),
+        "staff",
+        "Add an item, or set its name, price and stock, and what else is given",
+        responses.Items,
+        http="PUT /inventory/{item}",
+        refusals=("conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "change_item",
+        arguments.ChangeItem,
+        "staff",
+        "Set only what is given of an item. So it need not touch stock that is being"
+        " sold; an empty text takes a field away",
+        responses.Items,
+        http="PATCH /inventory/{item}",
+        refusals=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "remove_item",
+        arguments.of(inventory_commands.RemoveItem),
+        "staff",
+        "Remove an item",
+        responses.Items,
+        http="DELETE /inventory/{item}",
+        refusals=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "update_inventory",
+        arguments.of(inventory_commands.ChangeStock),
+        "staff",
+        "Add to an item's stock. Below zero is a `conflict`",
+        responses.Items,
+        refusals=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "reset_inventory",
+        arguments.of(inventory_commands.ResetInventory),
+        "staff",
+        "Go back to the items A, B and C, 100 of each",
+        responses.Items,
+        http="POST /inventory/reset",
+        refusals=("conflict",),
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "list_items",
+        arguments.ListItems,
+        "staff",
+        "All items with their descriptions, some at a time. Hidden ones too; `after`"
+        " is an item's id",
+        shop.DescribedItems,
+        http="GET /items",
+        via="catalogue",
+        right="catalogue",
+        large=True,
+    ),
+    Call(
+        "stage_items",
+        arguments.StageItems,
+        "staff",
+        "Send a part of a catalogue, which does not count yet. `items` are arguments"
+        " of `change_item`",
+        shop.Staged,
+        http="POST /imports/{batch}/parts",
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "import_items",
+        arguments.of(inventory_commands.ImportItems),
+        "staff",
+        "Have all parts of a catalogue count, or none. `replace` removes items that"
+        " it lacks; `check` changes nothing",
+        shop.Imported,
+        http="POST /imports/{batch}",
+        refusals=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+)
+
+ORDERS: Final = by_name(
+    Call(
+        "find_orders",
+        arguments.FindOrders,
+        "staff",
+        "All customers' orders, newest first. `text` is an order's number, id,"
+        " tracking number or payment reference, or part of a name or an address;"
+        " `refund` asks for what is to be paid back",
+        responses.OrdersPage,
+        http="GET /orders/search",
+        refusals=("not_found",),
+        right="orders",
+        large=True,
+    ),
+    Call(
+        "mark_order",
+        arguments.of(commands.MarkOrder),
+        "staff",
+        "Say how far an order is on its way. The customer sees `note`, but not"
+        " `internal_note`",
+        responses.PlacedOrder,
+        http="POST /orders/{id=order}/mark",
+        refusals=("not_found", "conflict"),
+        via="order",
+        right="orders",
+    ),
+    Call(
+        "confirm_payment",
+        arguments.of(commands.ConfirmPayment),
+        "staff",
+        "An order was paid: places it, or notes what is to be paid back. The answer"
+        " is the order as it was then",
+        responses.PlacedOrder,
+        http="POST /orders/{id=order}/payment",
+        refusals=("not_found", "conflict"),
+        via="order",
+        right="payments",
+    ),
+    Call(
+        "confirm_refund",
+        arguments.of(commands.ConfirmRefund),
+        "staff",
+        "What was paid for an order has been paid back",
+        responses.PlacedOrder,
+        http="POST /orders/{id=order}/refund",
+        refusals=("not_found", "conflict"),
+        via="order",
+        right="payments",
+    ),
+    Call(
+        "watch_orders",
+        arguments.WatchOrders,
+        "staff",
+        "Follow what becomes of all orders, by events with `cursor` and `order`",
+        refusals=("not_found",),
+        right="orders",
+    ),
+    Call(
+        "list_order_events",
+        arguments.ListOrderEvents,
+        "staff",
+        "What has become of all orders, each change once, in one order",
+        shop.OrderEvents,
+        http="GET /orders/events",
+        refusals=("not_found",),
+        right="orders",
+        large=True,
+    ),
+    Call(
+        "list_receivers",
+        arguments.Nothing,
+        "staff",
+        "Who gets the events of orders",
+        responses.Receivers,
+        http="GET /receivers",
+        via="inventory",
+        right="orders",
+    ),
+    Call(
+        "resume_receiver",
+        arguments.ResumeReceiver,
+        "staff",
+        "Try a receiver again that was stopped",
+        responses.Receivers,
+        http="POST /receivers/{name}/resume",
+        refusals=("not_found",),
+        via="inventory",
+        right="orders",
+    ),
+    Call(
+        "list_undelivered_mail",
+        arguments.MailOfOrder,
+        "staff",
+        "The mails about orders that were deferred or have failed",
+        responses.UndeliveredMails,
+        http="GET /mail/undelivered",
+        via="inventory",
+        right="orders",
+    ),
+    Call(
+        "retry_mail",
+        arguments.MailOfOrder,
+        "staff",
+        "Try undelivered mails again now; failed ones only with `order`",
+        responses.UndeliveredMails,
+        http="POST /mail/retry",
+        via="inventory",
+        right="orders",
+    ),
+    Call(
+        "create_token",
+        arguments.CreateToken,
+        "operator",
+        "Let a program in, with some rights, for some days",
+        responses.NewToken,
+        http="POST /tokens 201",
+        refusals=("conflict",),
+    ),
+    Call(
+        "list_tokens",
+        arguments.Nothing,
+        "operator",
+        "Programs' tokens",
+        shop.Tokens,
+        http="GET /tokens",
+        via="session",
+    ),
+    Call(
+        "remove_token",
+        arguments.RemoveToken,
+        "operator",
+        "Let a program in no more",
+        shop.Tokens,
+        http="DELETE /tokens/{name}",
+        refusals=("not_found",),
+        via="session",
+    ),
+    Call(
+        "put_staff",
+        arguments.PutStaff,
+        "operator",
+        "Let a shopper do some of what the operator does, or nothing. With empty"
+        " `rights` they are no staff any more",
+        shop.Staff,
+        http="PUT /staff/{user}",
+        refusals=("not_found", "too_large"),
+    ),
+    Call(
+        "list_staff",
+        arguments.Nothing,
+        "operator",
+        "Shoppers with rights",
+        shop.Staff,
+        http="GET /staff",
+        via="session",
+    ),
+)
+
+INTERNAL: Final = by_name(
+    Call("locate", arguments.Locate, "replica", reads=True),
+    Call("assign", arguments.Assign, "replica"),
+    Call("list_shards", arguments.Nothing, "replica", reads=True),
+    Call("find_item", arguments.FindItem, "replica", reads=True),
+    Call("find_staff", arguments.FindStaff, "replica", reads=True),
+    Call("revoke_resets", arguments.RevokeResets, "replica"),
+    Call("get_origin", arguments.Nothing, "replica", reads=True),
+    Call("set_stock", arguments.of(inventory_commands.SetStock), "replica"),
+    Call("reset_operator_password", arguments.Nothing, "replica"),
+    Call("take", arguments.Take, "replica"),
+    Call("take_back", arguments.of(inventory_commands.TakeBack), "replica"),
+    Call("place_events", arguments.of(inventory_commands.PlaceEvents), "replica"),
+    Call("list_places", arguments.ListPlaces, "replica"),
+    Call("watch_places", arguments.Nothing, "replica"),
+    Call("list_events", arguments.ListEvents, "replica", reads=True, large=True),
+    Call("watch_cart", arguments.Nothing, "replica"),
+    Call("conservation", arguments.Nothing, "replica", reads=True),
+    Call("supervise", arguments.Supervise, "replica"),
+    Call("members", arguments.Nothing, "replica", reads=True),
+    Call("add_replica", arguments.AddReplica, "replica"),
+    Call("remove_replica", arguments.RemoveReplica, "replica"),
+    Call("take_copy", arguments.TakeCopy, "replica"),
+    Call("read_copy", arguments.ReadCopy, "replica"),
+)
+
+CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | INTERNAL
+"""The calls of the line protocol."""
+
+READS: Final = frozenset(name for name, call in CALLS.items() if call.reads)
+LARGE: Final = frozenset(name for name, call in CALLS.items() if call.large)
+STAFF_WRITES: Final = frozenset(
+    name
+    for name, call in CALLS.items()
+    if call.asker in ("staff", "operator") and call.command is not None
+)
+
+
+def writes_via(via: Via) -> list[str]:
+    """Name the calls that come this way, and are a command of the log as they are."""
+    return [name for name, call in CALLS.items() if call.via == via and call.command]
+
+
+def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
+    """Check a call's arguments.
+
+    :param trusted: whether the caller proved the cluster's secret.
+    :raises Refused: ``bad_request``, with a sentence that names the argument, what was
+        wrong and what would be right; ``forbidden`` for a replica's call.
+    """
+    found = CALLS.get(call)
+    if found is None:
+        raise Refused("bad_request", f"there is no call {shown(call)}")
+    if found.asker == "replica" and not trusted:
+        raise Refused("forbidden", f"{call} is for the cluster's own replicas")
+    return found.decode(bytes(raw), trusted=trusted)

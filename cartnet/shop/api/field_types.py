@@ -1,0 +1,333 @@
+"""The forms of the values in requests: one type each, which says what would be right.
+
+A ``description`` ends the sentence "NAME must be ..."; bounds are those of
+:mod:`cartnet.base.limits`.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, Final, Literal
+
+import msgspec
+from msgspec import Meta
+
+from cartnet.base.limits import (
+    ADDRESS_CHARACTERS_MAX,
+    CALL_CHARACTERS_MAX,
+    CATALOGUE_ITEMS_MAX,
+    CATEGORY_CHARACTERS_MAX,
+    CONTACT_CHARACTERS_MAX,
+    DESCRIPTION_CHARACTERS_MAX,
+    INTEGER_MAX,
+    ITEM_ID_CHARACTERS_MAX,
+    ITEM_NAME_CHARACTERS_MAX,
+    KEY_CHARACTERS_MAX,
+    LOG_LINES_MAX,
+    NOTE_CHARACTERS_MAX,
+    ORDER_ID_CHARACTERS_MAX,
+    ORDERS_PER_PAGE_MAX,
+    PASSWORD_CHARACTERS_MAX,
+    PASSWORD_CHARACTERS_MIN,
+    PICTURE_CHARACTERS_MAX,
+    PRICE_MAX,
+    QUANTITY_MAX,
+    REQUEST_ID_CHARACTERS_MAX,
+    STOCK_MAX,
+    TOKEN_DAYS_MAX,
+    USERNAME_CHARACTERS_MAX,
+)
+from cartnet.shop.accounts.staff_rules import RIGHTS, Right
+from cartnet.shop.api.admin_commands import CONTROLS
+
+OPERATOR: Final = "operator"
+"""The operator's username; nobody can create it."""
+
+RequestId = Annotated[
+    Annotated[int, Meta(ge=-INTEGER_MAX, le=INTEGER_MAX)]
+    | Annotated[str, Meta(min_length=1, max_length=REQUEST_ID_CHARACTERS_MAX)],
+    Meta(
+        description=f"an integer within {-INTEGER_MAX} to {INTEGER_MAX} or a string of"
+        f" 1 to {REQUEST_ID_CHARACTERS_MAX} characters"
+    ),
+]
+CallName = Annotated[
+    str,
+    Meta(
+        min_length=1, max_length=CALL_CHARACTERS_MAX, description="the name of a call"
+    ),
+]
+Key = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[ -~]{{1,{KEY_CHARACTERS_MAX}}}\Z",
+        description=f"1 to {KEY_CHARACTERS_MAX} printable ASCII characters",
+    ),
+]
+ItemId = Annotated[
+    str,
+    Meta(
+        # As article numbers stand on labels, blanks and slashes within them.
+        pattern=r"\A[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\x9f]*[^\x00-\x20\x7f-\xa0])?\Z",
+        max_length=ITEM_ID_CHARACTERS_MAX,
+        description=f"1 to {ITEM_ID_CHARACTERS_MAX} characters without control"
+        " characters, and no blank at either end",
+    ),
+]
+ItemName = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{1,{ITEM_NAME_CHARACTERS_MAX}}}\Z",
+        description=f"1 to {ITEM_NAME_CHARACTERS_MAX} characters without control"
+        " characters",
+    ),
+]
+Description = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]{{0,{DESCRIPTION_CHARACTERS_MAX}}}\Z",
+        description=f"lines of at most {DESCRIPTION_CHARACTERS_MAX} characters in all",
+    ),
+]
+Label = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{CATEGORY_CHARACTERS_MAX}}}\Z",
+        description=f"one line of at most {CATEGORY_CHARACTERS_MAX} characters",
+    ),
+]
+Picture = Annotated[
+    str,
+    Meta(
+        pattern=r"\A(https?://[!-~]+|[A-Za-z0-9_-]+\.[a-z]+)?\Z",
+        max_length=PICTURE_CHARACTERS_MAX,
+        description="the name of a picture that was uploaded, or https://...",
+    ),
+]
+Tax = Annotated[
+    str,
+    Meta(
+        pattern=r"\A([0-9]{1,2}([.,][0-9]{1,2})?)?\Z",
+        description="per cent, such as 8.1",
+    ),
+]
+Batch = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[A-Za-z0-9_-]{1,64}\Z",
+        description="1 to 64 characters of A-Z a-z 0-9 _ -",
+    ),
+]
+Part = Annotated[
+    int,
+    Meta(
+        ge=0,
+        lt=CATALOGUE_ITEMS_MAX,
+        description=f"an integer from 0 to {CATALOGUE_ITEMS_MAX - 1}",
+    ),
+]
+Parts = Annotated[
+    int,
+    Meta(
+        ge=1,
+        le=CATALOGUE_ITEMS_MAX,
+        description=f"an integer from 1 to {CATALOGUE_ITEMS_MAX}",
+    ),
+]
+Username = Annotated[
+    str,
+    Meta(
+        min_length=1,
+        max_length=USERNAME_CHARACTERS_MAX,
+        description=f"1 to {USERNAME_CHARACTERS_MAX} letters and digits of one script,"
+        " and . _ - + @",
+    ),
+]
+Password = Annotated[
+    str,
+    Meta(
+        min_length=PASSWORD_CHARACTERS_MIN,
+        max_length=PASSWORD_CHARACTERS_MAX,
+        description=f"a string of {PASSWORD_CHARACTERS_MIN} to"
+        f" {PASSWORD_CHARACTERS_MAX} characters",
+    ),
+]
+Quantity = Annotated[
+    int,
+    Meta(ge=1, le=QUANTITY_MAX, description=f"an integer from 1 to {QUANTITY_MAX}"),
+]
+QuantityOrNone = Annotated[
+    int,
+    Meta(ge=0, le=QUANTITY_MAX, description=f"an integer from 0 to {QUANTITY_MAX}"),
+]
+QuantityChange = Annotated[
+    int,
+    Meta(
+        ge=-STOCK_MAX,
+        le=STOCK_MAX,
+        description=f"an integer from {-STOCK_MAX} to {STOCK_MAX}",
+    ),
+]
+Stock = Annotated[
+    int, Meta(ge=0, le=STOCK_MAX, description=f"an integer from 0 to {STOCK_MAX}")
+]
+Price = Annotated[
+    int, Meta(ge=0, le=PRICE_MAX, description=f"an integer from 0 to {PRICE_MAX}")
+]
+Total = Annotated[
+    int, Meta(ge=0, le=INTEGER_MAX, description=f"an integer from 0 to {INTEGER_MAX}")
+]
+Revision = Total
+Index = Total
+OrdersLimit = Annotated[
+    int,
+    Meta(
+        ge=1,
+        le=ORDERS_PER_PAGE_MAX,
+        description=f"an integer from 1 to {ORDERS_PER_PAGE_MAX}",
+    ),
+]
+OrderId = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[!-~]{{1,{ORDER_ID_CHARACTERS_MAX}}}\Z",
+        description="an order's id",
+    ),
+]
+OrderStatus = Annotated[
+    Literal["pending", "unpaid", "placed", "cancelled"],
+    Meta(description="one of pending, unpaid, placed and cancelled"),
+]
+Delivery = Annotated[
+    Literal["open", "packed", "shipped", "returned"],
+    Meta(description="one of open, packed, shipped and returned"),
+]
+Instant = Annotated[
+    int,
+    Meta(ge=0, le=INTEGER_MAX, description="an instant in Unix seconds"),
+]
+Mark = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[!-~]{{1,{ORDER_ID_CHARACTERS_MAX + 32}}}\Z",
+        description="the next of the page before",
+    ),
+]
+Cursor = Annotated[
+    str,
+    Meta(pattern=r"\A[!-~]{1,128}\Z", description="the cursor of an event"),
+]
+Line = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{1,{CONTACT_CHARACTERS_MAX}}}\Z",
+        description=f"one line of 1 to {CONTACT_CHARACTERS_MAX} characters",
+    ),
+]
+Tracking = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{CONTACT_CHARACTERS_MAX}}}\Z",
+        description=f"one line of at most {CONTACT_CHARACTERS_MAX} characters",
+    ),
+]
+Email = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,64}"
+        r"@[^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,189}\Z",
+        description="an e-mail address",
+    ),
+]
+EmailOrNone = Annotated[
+    str,
+    Meta(
+        pattern=r"\A([^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,64}"
+        r"@[^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,189})?\Z",
+        description="an e-mail address, or nothing",
+    ),
+]
+Address = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]{{1,{ADDRESS_CHARACTERS_MAX}}}\Z",
+        description=f"lines of 1 to {ADDRESS_CHARACTERS_MAX} characters in all",
+    ),
+]
+Note = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]{{1,{NOTE_CHARACTERS_MAX}}}\Z",
+        description=f"lines of 1 to {NOTE_CHARACTERS_MAX} characters in all",
+    ),
+]
+TokenName = Annotated[
+    str,
+    Meta(
+        pattern=r"\A(?!operator$)[A-Za-z0-9._-]{1,64}\Z",
+        description="1 to 64 characters of A-Z a-z 0-9 . _ -, and not operator",
+    ),
+]
+Rights = Annotated[
+    tuple[Right, ...],
+    Meta(
+        min_length=1,
+        max_length=len(RIGHTS),
+        description=f"a list out of {', '.join(RIGHTS)}",
+    ),
+]
+RightsOrNone = Annotated[
+    tuple[Right, ...],
+    Meta(
+        max_length=len(RIGHTS),
+        description=f"a list out of {', '.join(RIGHTS)}, or an empty one",
+    ),
+]
+Days = Annotated[
+    int,
+    Meta(ge=1, le=TOKEN_DAYS_MAX, description=f"an integer from 1 to {TOKEN_DAYS_MAX}"),
+]
+LinkSecret = Annotated[
+    str,
+    Meta(pattern=r"\A[A-Za-z0-9_-]{1,64}\Z", description="the end of the link"),
+]
+Hash = Annotated[str, Meta(pattern=r"\A[0-9a-f]{64}\Z", description="a SHA-256 in hex")]
+GroupId = Annotated[
+    str, Meta(pattern=r"\A[!-~]{1,128}\Z", description="a group's random id")
+]
+ReplicaName = Annotated[
+    str,
+    Meta(pattern=r"\A[A-Za-z0-9._-]{1,64}\Z", description="the name of a replica"),
+]
+ReplicaAddress = Annotated[
+    str, Meta(pattern=r"\A[!-~]{1,256}\Z", description="an address, as host:port")
+]
+Host = Annotated[str, Meta(min_length=1, max_length=255, description="a host")]
+GroupName = Annotated[
+    str,
+    Meta(pattern=r"\A[A-Za-z0-9._-]{1,64}\Z", description="the name of a group"),
+]
+if TYPE_CHECKING:
+    _Control = str
+else:
+    _Control = Literal[CONTROLS]
+ControlCommand = Annotated[
+    _Control,
+    Meta(description=f"one of {', '.join(CONTROLS[:-1])} and {CONTROLS[-1]}"),
+]
+LogLines = Annotated[
+    int,
+    Meta(ge=1, le=LOG_LINES_MAX, description=f"an integer from 1 to {LOG_LINES_MAX}"),
+]
+Word = Annotated[
+    str, Meta(pattern=r"\A[a-z_-]{1,32}\Z", description="the name of a command")
+]
+Flag = Annotated[bool, Meta(description="true or false")]
+
+
+def has_form(value: object, form: object) -> bool:
+    """Whether a value is of one of these forms."""
+    try:
+        msgspec.convert(value, form)
+    except msgspec.ValidationError:
+        return False
+    return True

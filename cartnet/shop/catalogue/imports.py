@@ -1,0 +1,102 @@
+"""A catalogue that comes in as a whole: its parts are kept, then one entry has all of
+them count, or none."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.limits import STAGED_SECONDS_MAX
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.machines import state
+from cartnet.shop.machines.inventory_commands import StagedItem
+from cartnet.shop.machines.results import Imported, Refusal, Staged
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.machines.inventory_commands import ImportItems, StageItems
+
+PARTS_MISSING: Final = Refusal(
+    "not_found",
+    "Not all parts of this catalogue are here: send them again, and then this.",
+)
+
+_OUTCOME: Final = -1
+"""Stands for a catalogue's parts once they count: whoever asks again is told."""
+
+_encode = msgspec.json.Encoder().encode
+_ITEMS = msgspec.json.Decoder(tuple[StagedItem, ...])
+_IMPORTED = msgspec.json.Decoder(Imported)
+
+
+def stage(tables: Tables, now: int, command: StageItems) -> Staged:
+    """Keep a part, and forget those that nobody has asked to count in time."""
+    oldest = now - STAGED_SECONDS_MAX
+    for old in tables.select(state.StagedItems, "staged_at < ?", oldest):
+        tables.remove(old)
+    items = _encode(command.items).decode()
+    tables.put(state.StagedItems(command.batch, command.part, now, items))
+    return Staged(command.batch, command.part)
+
+
+def apply(
+    tables: Tables, index: int, now: int, command: ImportItems
+) -> Imported | Refusal:
+    """Have all parts count, or say why not; again, say what came of it."""
+    staged = tables.select(state.StagedItems, "batch = ? ORDER BY part", command.batch)
+    if staged and staged[0].part == _OUTCOME:
+        return _IMPORTED.decode(staged[0].items)
+    if [each.part for each in staged] != list(range(command.parts)):
+        return PARTS_MISSING
+    items = _items_of(staged)
+    outcome = _judge(tables, items, replaces=command.replace)
+    if isinstance(outcome, Refusal) or command.check:
+        return outcome
+    outcome = msgspec.structs.replace(outcome, revision=index)
+    given = {item.item for item in items}
+    if command.replace:
+        for each in catalogue.items(tables).items:
+            if each.id not in given:
+                catalogue.remove(tables, index, each.id)
+    for item in items:
+        catalogue.put(tables, index, item, fits=True)
+    for part in staged:
+        tables.remove(part)
+    done = _encode(outcome).decode()
+    tables.put(state.StagedItems(command.batch, _OUTCOME, now, done))
+    return outcome
+
+
+def _items_of(staged: list[state.StagedItems]) -> list[StagedItem]:
+    return [item for part in staged for item in _ITEMS.decode(part.items)]
+
+
+def _judge(
+    tables: Tables, items: list[StagedItem], *, replaces: bool
+) -> Imported | Refusal:
+    """Say what will come of items, before anything is changed."""
+    size = catalogue.Size() if replaces else catalogue.size(tables)
+    seen: set[str] = set()
+    added = unchanged = 0
+    for item in items:
+        if item.item in seen:
+            return Refusal("conflict", f"The item {item.item} is there twice.")
+        seen.add(item.item)
+        old, new = catalogue.changed(tables, 0, item)
+        if old is None and (not item.name or item.price is None):
+            return Refusal(
+                "not_found",
+                f"There is no item {item.item}: a new one needs a name and a price.",
+            )
+        size = size.with_change(None if replaces else old, new)
+        added += old is None
+        unchanged += old is not None and not catalogue.differs(tables, old, new, item)
+    if size.refusal is not None:
+        return size.refusal
+    removed = 0
+    if replaces:
+        present = catalogue.items(tables).items
+        removed = sum(each.id not in seen for each in present)
+    changed = len(items) - added - unchanged
+    return Imported(catalogue.revision(tables), added, changed, unchanged, removed)

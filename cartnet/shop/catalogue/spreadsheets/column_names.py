@@ -1,0 +1,180 @@
+"""What columns are called: in exports of shops, and in people's own price lists.
+
+Names are compared without case, accents, signs and blanks. Of several columns for one
+thing the one counts whose name comes first here.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from typing import Final, Literal, get_args
+
+from cartnet.shop.catalogue.spreadsheets.currencies import CODES, currency_in
+
+Field = Literal[
+    "id",
+    "name",
+    "price",
+    "stock",
+    "description",
+    "category",
+    "picture",
+    "hidden",
+    "tax",
+    "group",
+    "option",
+]
+"""What may be said of an item."""
+
+FIELDS: Final[tuple[Field, ...]] = get_args(Field)
+
+_NAMES: Final = {
+    "id": "id|product id|item id|item number|listing id",
+    "sku": "variant sku|sku|article number|article no|article nr|item no|item code"
+    "|product code|product number|part number|internal reference|custom label"
+    "|artikelnummer|artikel nummer|artikelnr|artikel nr|art nr|artnr|artikelcode"
+    "|bestellnummer|bestellnr|produktnummer|reference|ref|code article"
+    "|reference produit"
+    "|numero d article|ugs|referencia|codigo de articulo|codigo|codice articolo|codice"
+    "|riferimento|kod produktu|kod|symbol|varenummer|varenr|артикул|код|cikkszam"
+    "|urun kodu|stok kodu|κωδικος|商品コード|商品番号"
+    "|型番|商品编码|货号|编号|code",
+    "handle": "handle|url handle",
+    "name": "name|title|item name|product name|product title|product|article name|item"
+    "|bezeichnung|artikelbezeichnung|produktbezeichnung|artikelname|produktname|titel"
+    "|artikel|produkt|nom|nom du produit|titre|designation|libelle|produit|article"
+    "|nombre|nombre del producto|titulo|producto|articulo|denominacion|nome"
+    "|nome prodotto|nome do produto|titolo|prodotto|articolo|produto|naam|productnaam"
+    "|nazwa|nazwa produktu|namn|produktnamn|benamning|navn|varenavn|nazev|nazov"
+    "|наименование|название|имя|товар|megnevezes|nev|urun adi|urun|ad|ονομα|商品名"
+    "|名前|商品名称|名称|名稱|상품명|ชื่อ|ชื่อสินค้า",
+    "price": "variant price|regular price|price|price tax incl|price incl tax"
+    "|price incl vat|gross price|retail price|selling price|sales price|sale price"
+    "|unit price|start price|startprice|current price|list price|price tax excl"
+    "|price excl tax|preis brutto|bruttopreis|vk brutto|endpreis|verkaufspreis"
+    "|vk preis|vk|regularer preis|preis|einzelpreis|stuckpreis|ladenpreis|preis netto"
+    "|prix ttc|prix de vente ttc|prix de vente|tarif regulier|prix public|prix"
+    "|prix unitaire|tarif|prix ht|pvp|precio con iva|precio de venta|precio venta"
+    "|precio normal|precio|precio unitario|prezzo di vendita|prezzo di listino|prezzo"
+    "|prezzo unitario|preco de venda|preco normal|preco|verkoopprijs|normale prijs"
+    "|prijs|cena brutto|cena sprzedazy|cena regularna|cena|ordinarie pris|normalpris"
+    "|pris|базовая цена|цена|ar|eladasi ar|fiyat|normal fiyat|satis fiyati|τιμη"
+    "|販売価格|通常価格|価格|价格|售价|價格|가격|ราคา",
+    "stock": "variant inventory qty|stock|stock quantity|quantity on hand"
+    "|inventory quantity|available quantity|current quantity|quantity|qty|inventory"
+    "|on hand|in stock quantity|units in stock|available|lagerbestand|bestand|lager"
+    "|vorrat|menge|anzahl|stuckzahl|stuck|quantite en stock|quantite|qte|existencias"
+    "|inventario|cantidad|giacenza|magazzino|quantita|scorte|disponibilita|estoque"
+    "|quantidade|voorraad|aantal|stan magazynowy|stan|ilosc|magazyn|lagersaldo|antal"
+    "|lagerbeholdning|sklad|mnozstvi|остаток|запасы|количество|склад|keszlet|stok"
+    "|miktar|αποθεμα|在庫数|在庫|数量|库存|庫存|재고|สต็อก|จำนวน",
+    "description": "description|body|body html|product description|long description"
+    "|item description|sale description|sales description|beschreibung"
+    "|produktbeschreibung|artikelbeschreibung|langtext|descripcion|descrizione"
+    "|descricao|omschrijving|beschrijving|opis|beskrivning|beskrivelse|popis|описание"
+    "|leiras|aciklama|περιγραφη|商品説明|説明|描述|설명|รายละเอียด",
+    "short": "short description|kurzbeschreibung|kurztext|description courte|resume"
+    "|descripcion corta|descrizione breve|descricao curta|korte beschrijving"
+    "|krotki opis|kort beskrivning|kort beskrivelse|краткое описание"
+    "|короткое описание|summary",
+    "category": "category|categories|reporting category|product category|kategorie"
+    "|kategorien|warengruppe|produktgruppe|categorie|rayon|categoria|categorias"
+    "|kategoria|kategori|kategorier|категория|категории|カテゴリー|カテゴリ|分类|類別",
+    "type": "type|product type|typ|tipo|тип|tur",
+    "tags": "tags|tag|schlagworter|etiquettes|etiquetas|znaczniki|метки|etiketter",
+    "picture": "picture|image|images|image src|image url|image urls|product image url"
+    "|picture url|picurl|photo|photos|image1|bild|bilder|bild url|imagen|imagenes"
+    "|immagine|immagini|imagem|imagens|afbeelding|afbeeldingen|zdjecie|obrazki"
+    "|billede|billeder|изображения|изображение|resim|gorseller|画像|图片",
+    "own picture": "variant image|variant image url",
+    "hidden": "hidden|versteckt|ausgeblendet|archived",
+    "published": "published|published on online store|active|veroffentlicht|aktiv"
+    "|sichtbar|publie|actif|publicado|activo|pubblicato|attivo|gepubliceerd"
+    "|opublikowany|publicerad|udgivet|опубликован",
+    "status": "status",
+    "visible": "visible|is visible|product visible|is published",
+    "currency": "currency|currency code|wahrung|devise|moneda|valuta",
+    "tax": "tax|vat|mwst|ust|tva|iva|btw|moms",
+    "group": "group",
+    "option": "option|variation name|variation details|variante|variant",
+    "option 1": "option1 value|option value 1",
+    "option 2": "option2 value|option value 2",
+    "option 3": "option3 value|option value 3",
+    "parent": "parent|ubergeordnetes produkt|superior|genitore|родительский",
+}
+"""By what a column says; most of these are an item's :data:`Field` itself."""
+
+FIELD_OF: Final[dict[str, Field]] = {
+    **{name: name for name in FIELDS},
+    "sku": "id",
+    "handle": "group",
+    "parent": "group",
+    "kind": "group",
+    "short": "description",
+    "type": "category",
+    "tags": "category",
+    "own picture": "picture",
+    "published": "hidden",
+    "status": "hidden",
+    "visible": "hidden",
+    "sellable": "hidden",
+    "listing": "hidden",
+    "variants": "hidden",
+    "members": "hidden",
+    "currency": "price",
+    "option 1": "option",
+    "option 2": "option",
+    "option 3": "option",
+}
+"""What a column is used for."""
+
+_TITLE_CHARACTERS_MAX: Final = 200
+"""A longer text is no column's name, whatever comes behind."""
+
+_BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
+_SIGNS: Final = re.compile(r"[\W_]+")
+_CURRENCY: Final = re.compile(r" (in )?(eur|euro|chf|usd|gbp|pln|sek|dkk|nok|czk|huf)$")
+_ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$")
+
+
+def plain(title: str) -> str:
+    """Return a column's name as it is compared."""
+    letters = unicodedata.normalize("NFKD", title[:_TITLE_CHARACTERS_MAX].casefold())
+    kept = "".join(each for each in letters if not unicodedata.combining(each))
+    return _SIGNS.sub(" ", kept).strip()
+
+
+def _bare(title: str) -> str:
+    """Return the same without what stands in brackets."""
+    return plain(_BRACKETS.sub(" ", unicodedata.normalize("NFKC", title)))
+
+
+_ROLES: Final = {
+    plain(name): (role, rank)
+    for role, names in _NAMES.items()
+    for rank, name in enumerate(names.split("|"))
+}
+
+
+def role_of(title: str) -> tuple[str, int] | None:
+    """Return what a column of this name says, and how far down the list that is."""
+    whole, bare = plain(title), _bare(title)
+    for name in (whole, bare, _CURRENCY.sub("", whole), _CURRENCY.sub("", bare)):
+        if name in _ROLES:
+            return _ROLES[name]
+    for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
+        if name in _ROLES and _ROLES[name][0] == "price" and currency_in(title):
+            return _ROLES[name]
+    # Square has one for each place.
+    return ("stock", 99) if whole.startswith("current quantity ") else None
+
+
+def is_known(title: object) -> bool:
+    """Whether this is the name of a column."""
+    return isinstance(title, str) and role_of(title) is not None
+
+
+def spellings(titles: list[str]) -> set[str]:
+    """Return the titles as they are compared, with and without their brackets."""
+    return {*map(plain, titles), *map(_bare, titles)}

@@ -1,0 +1,124 @@
+"""Bytes -> text, whichever way Windows, macOS and spreadsheets have saved them."""
+
+from __future__ import annotations
+
+import codecs
+import re
+from typing import Final
+
+from charset_normalizer import from_bytes
+
+from cartnet.base.limits import IMPORT_GUESSED_BYTES_MAX
+from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+
+_MARKS: Final = (
+    (codecs.BOM_UTF8, "utf-8"),
+    (codecs.BOM_UTF32_LE, "utf-32-le"),
+    (codecs.BOM_UTF32_BE, "utf-32-be"),
+    (codecs.BOM_UTF16_LE, "utf-16-le"),
+    (codecs.BOM_UTF16_BE, "utf-16-be"),
+)
+"""In this order: UTF-16's little-endian mark begins UTF-32's."""
+
+_NAMES: Final = {
+    "utf-8": "UTF-8",
+    "utf-16-le": "UTF-16",
+    "utf-16-be": "UTF-16",
+    "utf-32-le": "UTF-32",
+    "utf-32-be": "UTF-32",
+    "mac_roman": "Macintosh",
+    "cp850": "MS-DOS",
+}
+
+_WESTERN: Final = "".join(
+    (
+        "äöüßÄÖÜàâæçéèêëîïôœùûÿÀÂÆÇÉÈÊËÎÏÔŒÙÛŸáíñóúÁÍÑÓÚåøÅØìòÌÒ",
+        "€£§°–—‘’“”„‚…•·×®™©«»½¼¾²³µ¿¡ªº´\xa0",
+    )
+)
+_TURKISH: Final = "çğıöşüÇĞİÖŞÜâîûÂÎÛ€–—‘’“”…°×®™\xa0"
+
+_WESTERN_WORDS: Final = re.compile(
+    # Letters with accents stand alone or in pairs, no sign stands within a word, and no
+    # capital behind a small letter.
+    rf"(?!.*[^\W\d_\x00-\x7f]{{3}})"
+    rf"(?!.*[^\W\d_](?:·(?!l)|[¿¡²³½¼¾µ§°º£€‚„´…])[^\W\d_])"
+    rf"(?!.*[a-z][ÄÖÜÀÂÆÇÉÈÊËÎÏÔŒÙÛŸÁÍÑÓÚÅØÌÒ])[\x00-\x7f{_WESTERN}]*",
+    re.DOTALL,
+)
+_TURKISH_WORDS: Final = re.compile(
+    rf"(?!.*[^\W\d_\x00-\x7f]{{4}})[\x00-\x7f{_TURKISH}]*", re.DOTALL
+)
+_LIKELY: Final = (
+    ("cp1252", _WESTERN_WORDS),
+    ("mac_roman", _WESTERN_WORDS),
+    ("cp850", _WESTERN_WORDS),
+    ("cp1254", _TURKISH_WORDS),
+)
+"""What most such files are in. A price list has few letters beyond ASCII, too few for
+statistics, but in another code page they are no letters of these languages."""
+
+_OTHERS: Final = [
+    *("cp1250", "cp1251", "cp1253", "cp1255", "cp1256", "cp1257", "cp1258", "cp874"),
+    *("cp932", "gb18030", "big5", "cp949", "cp1252"),
+]
+
+
+def text_of(data: bytes) -> tuple[str, str]:
+    """Return a file's text, and the name of its encoding for people.
+
+    :raises Unreadable: it is no text.
+    """
+    for mark, encoding in _MARKS:
+        if data.startswith(mark):
+            return _decoded(data[len(mark) :], encoding)
+    if (wide := _wide(data)) is not None:
+        return _decoded(data, wide)
+    data = data.replace(b"\0", b"")
+    try:
+        return data.decode(), _NAMES["utf-8"]
+    except UnicodeDecodeError:
+        return _decoded(data, _guessed(data))
+
+
+def _decoded(data: bytes, encoding: str) -> tuple[str, str]:
+    name = _NAMES.get(encoding, encoding.upper())
+    if re.fullmatch(r"cp125\d", encoding):
+        name = f"Windows-{encoding[2:]}"
+    try:
+        text = data.decode(encoding)
+    except UnicodeDecodeError as error:
+        raise Unreadable(
+            f"its text is not the {name} that it seems to be, from byte"
+            f" {error.start + 1} on: save it again as UTF-8"
+        ) from None
+    return text.removeprefix("\ufeff").replace("\0", ""), name
+
+
+def _wide(data: bytes) -> str | None:
+    """Tell UTF-16 without a mark: every other byte of its commas and digits is 0."""
+    head = data[:IMPORT_GUESSED_BYTES_MAX]
+    pairs = len(head) // 2
+    if pairs and head[1::2].count(0) > 0.6 * pairs > 10 * head[::2].count(0):
+        return "utf-16-le"
+    if pairs and head[::2].count(0) > 0.6 * pairs > 10 * head[1::2].count(0):
+        return "utf-16-be"
+    return None
+
+
+def _guessed(data: bytes) -> str:
+    """Guess by the lines that have more than ASCII."""
+    telling = b""
+    for line in data.splitlines(keepends=True):
+        if not line.isascii() and len(telling) < IMPORT_GUESSED_BYTES_MAX:
+            telling += line
+    for encoding, words in _LIKELY:
+        try:
+            if words.fullmatch(telling.decode(encoding)):
+                return encoding
+        except UnicodeDecodeError:
+            continue
+    found = from_bytes(telling, cp_isolation=_OTHERS).best()
+    if found is None:
+        raise Unreadable("it is neither text nor a workbook")
+    return found.encoding

@@ -1,0 +1,125 @@
+"""A file -> rows of cells, whatever has written it."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Final
+
+from cartnet.base.limits import (
+    IMPORT_CELL_CHARACTERS_MAX,
+    IMPORT_COLUMNS_MAX,
+    IMPORT_FILE_BYTES_MAX,
+    IMPORT_HEAD_ROWS_MAX,
+    IMPORT_ROWS_MAX,
+)
+from cartnet.shop.catalogue.spreadsheets.column_names import is_known
+from cartnet.shop.catalogue.spreadsheets.encodings import text_of
+from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook, sheets_of
+
+Cell = str | Decimal
+"""A number is one where the file says so."""
+
+Row = Sequence[Cell]
+
+SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"}
+
+
+@dataclass(frozen=True)
+class Table:
+    """An opened file.
+
+    :ivar format: what it is, for people.
+    :ivar encoding: of its text, or None.
+    :ivar rows: all of them, with their numbers from 1 on.
+    """
+
+    format: str
+    encoding: str | None
+    rows: Iterator[tuple[int, Row]]
+
+
+def tables_of(data: bytes) -> Iterator[Table]:
+    """Open a file; a workbook has several tables, any other file one.
+
+    :raises Unreadable: also later, from the rows.
+    """
+    if len(data) > IMPORT_FILE_BYTES_MAX:
+        raise Unreadable(f"expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB")
+    if not data.strip(b"\0 \r\n\t"):
+        raise Unreadable("it is empty")
+    if is_workbook(data):
+        for name, rows in sheets_of(data):
+            yield Table(f"workbook, sheet {name}", None, _bounded(rows))
+        return
+    text, encoding = text_of(data)
+    if text.lstrip()[:1] == "<":
+        raise Unreadable("it is a web page, not a table: save it as CSV or a workbook")
+    first, _, rest = text.partition("\n")
+    skipped = 0
+    if first.strip().lower().startswith("sep=") and len(first.strip()) <= 5:
+        # What Excel takes as the separator, above all else.
+        separator, text, skipped = first.strip("\r\n ")[4:] or "\t", rest, 1
+    else:
+        separator = _separator(text)
+    kind = SEPARATORS.get(separator, repr(separator))
+    rows = enumerate(_records(text, separator), 1 + skipped)
+    yield Table(f"CSV with {kind}", encoding, _bounded(rows))
+
+
+def _separator(text: str) -> str:
+    """Take the one by which most names of columns are known, or else most cells are."""
+    best, most = ",", (0, 0)
+    head = io.StringIO(text[:IMPORT_CELL_CHARACTERS_MAX], newline="")
+    lines = [line for _, line in zip(range(IMPORT_HEAD_ROWS_MAX), head, strict=False)]
+    for separator in SEPARATORS:
+        for cells in csv.reader(lines, delimiter=separator, skipinitialspace=True):
+            found = (sum(map(is_known, cells)), len(cells))
+            if found > most:
+                best, most = separator, found
+    return best
+
+
+def _records(text: str, separator: str) -> Iterator[list[str]]:
+    lines = io.StringIO(text, newline="")
+    reader = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True)
+    number = 0
+    while True:
+        number += 1
+        try:
+            cells = next(reader, None)
+        except csv.Error as error:
+            raise Unreadable(f"row {number}: {_why(error)}") from None
+        if cells is None:
+            return
+        yield cells
+
+
+def _why(error: csv.Error) -> str:
+    said = str(error)
+    if "unexpected end" in said or "field larger" in said:
+        return "a quotation mark opens a cell that does not end"
+    if "expected after" in said:
+        return 'a quotation mark within a quoted cell has to be doubled: "5"" pipe"'
+    return said
+
+
+def _bounded(rows: Iterator[tuple[int, Row]]) -> Iterator[tuple[int, Row]]:
+    for number, row in rows:
+        if number > IMPORT_ROWS_MAX:
+            raise Unreadable(f"expected at most {IMPORT_ROWS_MAX} rows")
+        if len(row) > IMPORT_COLUMNS_MAX:
+            raise Unreadable(
+                f"row {number}: expected at most {IMPORT_COLUMNS_MAX} columns"
+            )
+        for cell in row:
+            if isinstance(cell, str) and len(cell) > IMPORT_CELL_CHARACTERS_MAX:
+                raise Unreadable(
+                    f"row {number}: expected at most {IMPORT_CELL_CHARACTERS_MAX}"
+                    " characters in a cell"
+                )
+        yield number, row

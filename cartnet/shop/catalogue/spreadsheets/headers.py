@@ -1,0 +1,206 @@
+"""Which column says what: by their names, or as the owner says."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from decimal import Decimal
+from itertools import chain, islice
+from typing import Final
+
+from cartnet.base.limits import IMPORT_HEAD_ROWS_MAX
+from cartnet.shop.catalogue.spreadsheets.column_names import (
+    FIELD_OF,
+    FIELDS,
+    Field,
+    plain,
+    role_of,
+    spellings,
+)
+from cartnet.shop.catalogue.spreadsheets.currencies import can_mean, currency_in
+from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.shop.catalogue.spreadsheets.file_types import Row
+from cartnet.shop.catalogue.spreadsheets.platforms import Platform, recognise
+from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
+
+_FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")
+
+_PLATFORM_RANK: Final = 1_000
+"""The rank of a platform's own column name: below all names that every file may use."""
+
+_TITLE_CHARACTERS_SHOWN: Final = 200
+
+_NAMED: Final = ("id", "sku", "handle", "name")
+"""One of these has to tell whose a row is."""
+
+
+@dataclass(frozen=True)
+class Head:
+    """The row with the columns' names.
+
+    :ivar cells: all that stands there.
+    :ivar places: of the columns that are used, by what they say.
+    :ivar titles: their names, as the file has them.
+    :ivar left_out: the names of the others.
+    :ivar platform: the shop software that exported the file, or the plain price list.
+    :ivar price_titles: the titles of all columns that could supply the price.
+    """
+
+    row: int
+    cells: Row
+    places: Mapping[str, int]
+    titles: Mapping[str, str]
+    left_out: tuple[str, ...]
+    platform: Platform
+    price_titles: tuple[str, ...]
+
+    @property
+    def source(self) -> str | None:
+        """The name of the shop software that exported the file, if known."""
+        return self.platform.name
+
+    @property
+    def is_own(self) -> bool:
+        """Whether it is this shop's own export: each text is meant to the letter."""
+        return self.source == "cartnet"
+
+
+def columns_of(text: str) -> dict[Field, str]:
+    """Read which column is which: ``name=Titel,price=VK``; an empty one is left out.
+
+    :raises Unreadable: it says something else.
+    """
+    found = list(_FIELD.finditer(text))
+    if not found or found[0].start() != 0:
+        raise Unreadable(
+            f"columns: expected such as name=Titel,price=VK, not {quoted(text)};"
+            f" there are: {', '.join(FIELDS)}"
+        )
+    ends = [*(each.start() for each in found[1:]), len(text)]
+    wanted: dict[Field, str] = {}
+    for each, end in zip(found, ends, strict=True):
+        name = next(name for name in FIELDS if name == each[1])
+        wanted[name] = text[each.end() : end].strip()
+    return wanted
+
+
+def find_head(
+    rows: Iterator[tuple[int, Row]], wanted: Mapping[Field, str], currency: str | None
+) -> tuple[Head | None, Iterator[tuple[int, Row]]]:
+    """Find the columns' names below whatever title there is; return them, and the rows.
+
+    :param currency: the shop's ISO 4217 code, which selects among price columns.
+    :raises Unreadable: a column that is wanted is not there.
+    """
+    top = list(islice(rows, IMPORT_HEAD_ROWS_MAX))
+    best, most = None, 1
+    for number, row in top:
+        head = _head(number, row, wanted, currency)
+        if len(head.places) > most and any(name in head.places for name in _NAMED):
+            best, most = head, len(head.places)
+    if best is None:
+        return None, chain(top, rows)
+    for name, title in wanted.items():
+        used = (each for role, each in best.titles.items() if FIELD_OF[role] == name)
+        if title and not any(_same(title, each) for each in used):
+            there = ", ".join([*best.titles.values(), *best.left_out])
+            raise Unreadable(f"there is no column {quoted(title)}; there are: {there}")
+    return best, chain((each for each in top if each[0] > best.row), rows)
+
+
+def _head(
+    number: int, row: Row, wanted: Mapping[Field, str], currency: str | None
+) -> Head:
+    titles = ["" if isinstance(cell, Decimal) else _title(cell) for cell in row]
+    roles = [role_of(title) for title in titles]
+    # Ignoring the visibility columns does not change where the file comes from.
+    overrides = dict(wanted)
+    overrides.pop("hidden", None)
+    platform = recognise(spellings(titles), set(_candidates(titles, roles, overrides)))
+    for place, title in enumerate(titles):
+        for role, pattern in platform.columns.items():
+            known = roles[place]
+            is_new = known is None or known[0] != role
+            if is_new and re.fullmatch(pattern, plain(title)):
+                roles[place] = role, _PLATFORM_RANK
+    candidates = _candidates(titles, roles, wanted)
+    places = {
+        role: _price_place(ranks, titles, currency) if role == "price" else _best(ranks)
+        for role, ranks in candidates.items()
+    }
+    _tidy(places, titles, platform)
+    used = set(places.values())
+    unused = (title for at, title in enumerate(titles) if title and at not in used)
+    return Head(
+        number,
+        tuple(row),
+        places,
+        {role: titles[place] for role, place in places.items()},
+        tuple(title[:_TITLE_CHARACTERS_SHOWN] for title in unused),
+        platform,
+        tuple(titles[place] for place in candidates.get("price", ())),
+    )
+
+
+def _candidates(
+    titles: list[str], roles: list[tuple[str, int] | None], wanted: Mapping[Field, str]
+) -> dict[str, dict[int, int]]:
+    """Return, for each role, the rank of every column that could fill it, by place."""
+    candidates: dict[str, dict[int, int]] = {}
+    for place, (title, known) in enumerate(zip(titles, roles, strict=True)):
+        found = known
+        # A currency column also applies to a price column that the owner has named.
+        if found and found[0] != "currency" and FIELD_OF[found[0]] in wanted:
+            found = None
+        for name, each in wanted.items():
+            if _same(each, title):
+                # Naming a column such as Visible must not invert its meaning.
+                keeps_role = known and name == FIELD_OF[known[0]] == "hidden"
+                found = known if keeps_role else (name, 0)
+        if found is not None:
+            candidates.setdefault(found[0], {})[place] = found[1]
+    return candidates
+
+
+def _best(ranks: Mapping[int, int]) -> int:
+    """Return the place with the lowest rank; of several, the last."""
+    return min(ranks, key=lambda place: (ranks[place], -place))
+
+
+def _price_place(
+    ranks: Mapping[int, int], titles: list[str], currency: str | None
+) -> int:
+    """Choose the price column, preferring one in the shop's currency."""
+    labels = {place: currency_in(titles[place]) for place in ranks}
+    matching = {at: ranks[at] for at in ranks if can_mean(labels[at], currency)}
+    lowest = min(ranks.values())
+    # "Price" beats "List price EUR" and "Price USD", but not "Price EUR".
+    unlabelled = {at: lowest for at in ranks if ranks[at] == lowest and not labels[at]}
+    if lowest in matching.values():
+        return _best(matching)
+    return _best(unlabelled or matching or ranks)
+
+
+def _tidy(places: dict[str, int], titles: list[str], platform: Platform) -> None:
+    """Leave out what these columns mean elsewhere."""
+    own = {titles[at].lower() for at in places.values()}
+    if platform.prefers_id and {"id", "name", "price"} <= own:
+        places.pop("sku", None)
+    kind = places.pop("type", None)
+    if kind is not None and platform.type_role is not None:
+        places[platform.type_role] = kind
+    if platform.parent_link != "reference":
+        places.pop("parent", None)
+    if "group" not in own:
+        places.pop("group", None)
+    if "price" not in places:
+        places.pop("currency", None)
+
+
+def _title(cell: str) -> str:
+    return one_line(cell.replace("\ufeff", ""))
+
+
+def _same(wanted: str, title: str) -> bool:
+    return bool(wanted) and wanted.casefold() == title.casefold()

@@ -1,0 +1,205 @@
+"""Numbers as people write them -> exact ones, and prices in the smallest unit."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Mapping
+from dataclasses import dataclass
+from decimal import ROUND_HALF_UP, Decimal
+from typing import Final, Literal
+
+from cartnet.base.limits import PRICE_MAX
+from cartnet.shop.catalogue.spreadsheets.text import quoted
+from cartnet.shop.pricing.currencies import written
+
+Whole = Literal["whole", "cents"]
+"""What a whole number is in a column of prices: 50 is 50.00, or 0.50."""
+
+_SPACES: Final = re.compile(r"(?<=\d)[\s'’`´_٬](?=\d{3}(?!\d))")
+_FIGURE: Final = re.compile(r"\d(?:[\d.,]*\d)?|[.,]\d+")
+_GROUPS: Final = re.compile(r"\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}|\d+")
+"""Thousands, also as in India: 1,00,000."""
+
+_MARKS: Final = frozenset(
+    "kr kč zł fr sfr rs rp ft lei лв руб р din rm tl r nt hk a us c s eur euro".split()
+)
+_DIGITS_MAX: Final = 18
+_SHORTENED: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d+", re.IGNORECASE)
+"""What a spreadsheet makes of a number for which a column is too narrow."""
+
+
+@dataclass(frozen=True)
+class Number:
+    """What a cell says.
+
+    :ivar is_money: whether it has a separator, a fraction or a currency.
+    :ivar is_sure: whether it can be nothing else: 859.0 may be a whole number, too.
+    :ivar decimal: what separates its decimals, if anything; ``thousands`` likewise.
+    """
+
+    value: Decimal
+    is_money: bool = False
+    is_sure: bool = False
+    decimal: str = ""
+    thousands: str = ""
+
+
+def number_of(cell: str | Decimal, decimals: int = 2) -> Number:
+    """Read a number; exactly three digits behind a lone separator are thousands.
+
+    :param decimals: of the shop's prices: with three of them, those are the decimals.
+    :raises ValueError: it is none; a sentence says why.
+    """
+    if isinstance(cell, Decimal):
+        if not cell.is_finite() or abs(cell) >= 10**_DIGITS_MAX:
+            raise ValueError(f"{quoted(cell)} is too large")
+        broken = cell != cell.to_integral_value()
+        return Number(cell, is_money=broken, is_sure=broken)
+    text = _in_ascii(cell)
+    bare = _SPACES.sub("", text)
+    if _SHORTENED.fullmatch(bare):
+        exact = Decimal(bare.replace(",", "."))
+        _, digits, exponent = exact.as_tuple()
+        is_whole = int(exponent) in range(-_DIGITS_MAX, 1 - decimals)
+        if is_whole and len(digits) <= _DIGITS_MAX:
+            return Number(exact, is_money=True, is_sure=True)
+        raise ValueError(
+            f"{quoted(cell)} was shortened by a spreadsheet: give its column the format"
+            " Number, and save it again"
+        )
+    found = _FIGURE.search(bare)
+    if found is None or not _is_currency(bare[: found.start()], bare[found.end() :]):
+        raise ValueError(f"{quoted(cell)} is no number")
+    figure = found[0]
+    if len(figure) > _DIGITS_MAX:
+        raise ValueError(f"{quoted(cell)} is too large")
+    grouped = bare != text
+    number, decimal, thousands = _separated(cell, figure, decimals, grouped=grouped)
+    if re.search(r"[-−(]\s*$", bare[: found.start()]) and number:
+        number = -number
+    has_currency = len(bare) != len(figure)
+    is_money = grouped or has_currency or not figure.isdigit()
+    is_sure = has_currency or (decimal != "" and len(figure.rpartition(decimal)[2]) > 1)
+    return Number(number, is_money, is_sure, decimal, thousands)
+
+
+def _separated(
+    cell: str, figure: str, decimals: int, *, grouped: bool
+) -> tuple[Decimal, str, str]:
+    """Tell decimals from thousands."""
+    signs = [each for each in figure if each in ".,"]
+    if not signs:
+        return Decimal(figure), "", ""
+    last = signs[-1]
+    whole, _, fraction = figure.rpartition(last)
+    is_fraction = len(set(signs)) == 2 or (
+        len(signs) == 1
+        and (
+            len(fraction) != 3
+            or decimals == 3
+            or grouped
+            or whole in ("", "0")
+            or len(whole) > 3
+        )
+    )
+    if not is_fraction:
+        whole, fraction, last = figure, "", ""
+    thousands = next((each for each in whole if each in ".,"), "")
+    if whole and not _GROUPS.fullmatch(whole):
+        raise ValueError(f"{quoted(cell)} has its separators where no number has them")
+    digits = whole.replace(thousands, "") if thousands else whole
+    return Decimal(f"{digits or 0}.{fraction or 0}"), last, thousands
+
+
+def _in_ascii(text: str) -> str:
+    """Return a text with digits and separators of all scripts as ASCII has them."""
+    text = unicodedata.normalize("NFKC", text).strip()
+    if text.isascii():
+        return text
+    return "".join(
+        str(unicodedata.decimal(each)) if each.isdecimal() else each for each in text
+    ).translate({0x66B: ".", 0x66C: "'"})
+
+
+def _is_currency(before: str, after: str) -> bool:
+    """Whether nothing but a currency stands around a number."""
+    if any(each.isdigit() for each in before + after):
+        return False
+    # Swiss prices end in a dash: 49.-
+    after = re.sub(r"^[.,]?\s*[-–—]+", "", after)
+    words = re.findall(r"[^\W\d_]+", f"{before} {after}")
+    signs = re.sub(r"[\w\s.]", "", f"{before}{after}")
+    return all(
+        word.casefold() in _MARKS or (len(word) == 3 and word.isupper())
+        for word in words
+    ) and all(unicodedata.category(each) == "Sc" or each in "-−()+" for each in signs)
+
+
+@dataclass(frozen=True)
+class Prices:
+    """A column of prices, in the smallest unit.
+
+    :ivar amounts: by row; ``errors`` why one is none.
+    :ivar are_sure: whether one of them shows what the others mean.
+    :ivar are_cents: whether its whole numbers were taken for the smallest unit.
+    :ivar rounded: the first row that had more decimals than a price has.
+    :ivar mixed: the first whose thousands look like others' decimals.
+    """
+
+    amounts: Mapping[int, int]
+    errors: Mapping[int, str]
+    are_sure: bool
+    are_cents: bool
+    rounded: int | None
+    mixed: int | None
+
+
+def prices_of(
+    cells: Mapping[int, str | Decimal], decimals: int, wanted: Whole | None
+) -> Prices:
+    """Read a column of prices, by row.
+
+    :param wanted: what whole numbers are; None: money once any cell has a separator,
+        and else the smallest unit.
+    """
+    numbers: dict[int, Number] = {}
+    errors: dict[int, str] = {}
+    for row, cell in cells.items():
+        try:
+            numbers[row] = number_of(cell, decimals)
+        except ValueError as error:
+            errors[row] = str(error)
+    is_money = any(number.is_money for number in numbers.values())
+    are_sure = any(number.is_sure for number in numbers.values())
+    are_cents = wanted == "cents" or (wanted is None and not is_money)
+    places = 0 if are_cents else decimals
+    points = {number.decimal for number in numbers.values()} - {""}
+    amounts: dict[int, int] = {}
+    rounded = mixed = None
+    for row, number in numbers.items():
+        exact = number.value.scaleb(places)
+        amount = exact.quantize(Decimal(1), ROUND_HALF_UP)
+        if amount != exact:
+            # What a workbook has computed has more decimals than it shows.
+            if places < 2 or number.value * 100 % 1 == 0:
+                errors[row] = f"{quoted(cells[row])} is no {_price(places, are_cents)}"
+                continue
+            rounded = rounded or row
+        if number.thousands in points:
+            mixed = mixed or row
+        if amount < 0:
+            errors[row] = f"{quoted(cells[row])} is below zero"
+            continue
+        if amount > PRICE_MAX:
+            most = written(PRICE_MAX, decimals)
+            errors[row] = f"{quoted(cells[row])} is more than {most}"
+            continue
+        amounts[row] = int(amount)
+    return Prices(amounts, errors, are_sure, are_cents, rounded, mixed)
+
+
+def _price(decimals: int, are_cents: bool) -> str:
+    if are_cents:
+        return "whole number of the smallest unit"
+    return f"price with {decimals} decimals, as this shop has them"

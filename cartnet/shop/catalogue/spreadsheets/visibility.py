@@ -1,0 +1,201 @@
+"""Decides which rows are hidden, from their own cells and those of their parents."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import Final, assert_never
+
+from cartnet.shop.catalogue.spreadsheets.headers import Head
+from cartnet.shop.catalogue.spreadsheets.products import Product, kind_of
+from cartnet.shop.catalogue.spreadsheets.report import Notice, Remark, abbreviate
+from cartnet.shop.catalogue.spreadsheets.text import quoted
+
+_YES: Final = frozenset(
+    "1 true yes y x ja oui si sí wahr vrai verdadero vero sim tak да active".split()
+)
+_NO: Final = frozenset(
+    "0 -1 false no n nein non falsch faux falso não nie nee нет draft archived"
+    " inactive unlisted".split()
+)
+_SHOWN: Final = _YES | {"published", "visible", "enabled"}
+_NOT_SHOWN: Final = _NO | {"unpublished", "private", "hidden", "disabled"}
+
+_SHOWING_ROLES: Final = ("published", "status", "visible", "sellable")
+"""The roles of the columns in which "no" hides a product."""
+
+_VARIANT_SKU: Final = re.compile(r"(?:^|[|,])sku=([^,|]+)")
+"""Magento lists a product's variants as ``sku=A,size=S|sku=B,size=M``."""
+
+
+class Visibility:
+    """The visibility of the items in one file.
+
+    :ivar hidden: whether each row is hidden; a row that does not say is absent.
+    :ivar errors: the cells that were not understood.
+    :ivar notices: the decisions that the owner should check.
+    """
+
+    def __init__(
+        self, head: Head, rows: Sequence[Product], items: Sequence[Product]
+    ) -> None:
+        """
+        :param rows: all rows, including parents that do not become items.
+        :param items: the rows that become items.
+        """
+        self.hidden: dict[int, bool] = {}
+        self.errors: list[Remark] = []
+        self._head = head
+        self._platform = head.platform
+        self._unknown_word = ""
+        self._own_flags: dict[int, bool | None] = {}
+        self._noted: dict[str, list[str]] = defaultdict(list)
+        parents: dict[int, list[Product]] = defaultdict(list)
+        for variant, parent in _links(head, rows):
+            parents[variant.row].append(parent)
+        for item in items:
+            hidden = self._decide(item, parents[item.row])
+            if hidden is not None:
+                self.hidden[item.row] = hidden
+            if hidden:
+                self._noted["Hidden, so not for sale"].append(item.id)
+        self.notices = [
+            Notice(f"{text}: {abbreviate(list(dict.fromkeys(ids)))}")
+            for text, ids in self._noted.items()
+        ]
+
+    def _decide(self, item: Product, parents: list[Product]) -> bool | None:
+        own = self._own_flag(item)
+        if self._platform.parent_link == "list":
+            # A Magento variant is a product in its own right. It depends on a parent
+            # only if it has no page of its own, and then any parent on sale will do.
+            if own or not self._is_unlisted(item, item):
+                return own
+            if not parents:
+                text = "Not visible individually, and without a parent in the file"
+                self._noted[text].append(item.id)
+            return all(
+                self._own_flag(each) or self._is_unlisted(each, item)
+                for each in parents
+            )
+        hidden = _any_of([own, *map(self._own_flag, parents)])
+        if hidden:
+            return True
+        if any(self._is_unlisted(each, item) for each in (item, *parents)):
+            text = f"Listed here, although {self._head.source} sells them only by link"
+            self._noted[text].append(item.id)
+        if kind_of(item) == "variation" and not parents:
+            text = "Check whether these should be for sale, as no parent row was found"
+            self._noted[text].append(item.id)
+        return hidden
+
+    def _own_flag(self, product: Product) -> bool | None:
+        """Return whether a row's own cells hide it, or None if they are empty."""
+        if product.row not in self._own_flags:
+            flags = [self._hides(product, role) for role in ("hidden", *_SHOWING_ROLES)]
+            self._own_flags[product.row] = _any_of(flags)
+        return self._own_flags[product.row]
+
+    def _hides(self, product: Product, role: str) -> bool | None:
+        word = _word(product, role)
+        if not word:
+            return None
+        if role == "hidden":
+            if word in _YES or word in _NO:
+                return word in _YES
+        elif word in _NOT_SHOWN or word in self._platform.hidden:
+            return True
+        elif word in _SHOWN:
+            return False
+        reason = (
+            f"expected yes or no, not {quoted(product.said[role])};"
+            " --columns hidden= ignores the visibility columns"
+        )
+        self.errors.append(Remark(product.row, self._head.titles[role], reason))
+        return None
+
+    def _is_unlisted(self, product: Product, item: Product) -> bool:
+        """Return whether shoppers cannot find ``product``: ``item`` or its parent."""
+        word = _word(product, "listing")
+        if word and word not in (*self._platform.listed, *self._platform.unlisted):
+            # Magento translates these words, so an unknown one is not an error.
+            title = self._head.titles["listing"]
+            self._unknown_word = self._unknown_word or quoted(product.said["listing"])
+            text = (
+                f"Unknown words in {title}, such as {self._unknown_word}, are ignored"
+            )
+            self._noted[text].append(item.id)
+        return word in self._platform.unlisted
+
+
+def _word(product: Product, role: str) -> str:
+    """Return a cell in lower case, with ``1.00`` as ``1``."""
+    text = unicodedata.normalize("NFKC", product.said.get(role, ""))
+    return re.sub(r"[.,]0+$", "", text.casefold())
+
+
+def _any_of(flags: list[bool | None]) -> bool | None:
+    """Return whether any flag is true, or None if all are None."""
+    known = [flag for flag in flags if flag is not None]
+    return any(known) if known else None
+
+
+def _links(head: Head, rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+    """Return pairs of a variant and its parent."""
+    match head.platform.parent_link:
+        case "handle":
+            return _links_by_handle(rows)
+        case "position":
+            return _links_by_position(rows)
+        case "reference":
+            return _links_by_reference(rows)
+        case "list":
+            return _links_by_list(rows)
+        case other:
+            assert_never(other)
+
+
+def _links_by_handle(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+    first: dict[str, Product] = {}
+    for row in rows:
+        if handle := row.said.get("handle"):
+            parent = first.setdefault(handle, row)
+            # These files repeat a product's visibility or leave it blank.
+            if not any(row.said.get(role) for role in ("hidden", *_SHOWING_ROLES)):
+                yield row, parent
+
+
+def _links_by_position(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+    parent = None
+    for row in rows:
+        kind = kind_of(row)
+        if kind == "product" or (not kind and row.has_own_name):
+            parent = row
+        elif parent is not None:
+            yield row, parent
+
+
+def _links_by_reference(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+    parents = {
+        key: row
+        for row in rows
+        if kind_of(row) != "variation"
+        for key in row.reference_keys
+    }
+    for row in rows:
+        parent = parents.get(row.said.get("parent", ""))
+        if parent is not None and kind_of(row) == "variation":
+            yield row, parent
+
+
+def _links_by_list(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+    by_sku = {row.said.get("sku"): row for row in rows if not row.why_not}
+    for parent in rows:
+        skus = _VARIANT_SKU.findall(parent.said.get("variants", ""))
+        # A grouped product lists its members with quantities: ``A=1.0000,B=2.0000``.
+        members = parent.said.get("members", "").split(",")
+        for sku in (*skus, *(each.partition("=")[0] for each in members if each)):
+            if (variant := by_sku.get(sku.strip())) is not None:
+                yield variant, parent

@@ -1,0 +1,129 @@
+"""Workbooks of Excel and LibreOffice -> rows of cells."""
+
+from __future__ import annotations
+
+import datetime
+import io
+import re
+import struct
+import zipfile
+import zlib
+from collections.abc import Iterator
+from decimal import Decimal
+from typing import Any, Final
+
+import python_calamine
+
+from cartnet.base.limits import IMPORT_UNZIPPED_BYTES_MAX, IMPORT_WORKBOOK_CELLS_MAX
+from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+
+_ZIP: Final = b"PK\x03\x04"
+_OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+
+_PLACE: Final = re.compile(rb'<c [^<>]*\br="([A-Z]{1,3})([0-9]{1,7})"[^<>]*(?<!/)>')
+"""Of a cell that has more than a format."""
+_DIGITS: Final = ".15g"
+"""As many as Excel shows: 8.59 is stored as 8.5899999999999999."""
+
+_MIB: Final = 1024**2
+
+_DAMAGED: Final = (
+    *(zipfile.BadZipFile, zlib.error, EOFError, OSError, ValueError),
+    *(RuntimeError, NotImplementedError, struct.error),
+)
+
+
+def is_workbook(data: bytes) -> bool:
+    """Whether a file is none of text."""
+    return data.startswith((_ZIP, _OLE))
+
+
+def sheets_of(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]]]]:
+    """Return each sheet's name, and its rows with their numbers from 1 on.
+
+    :raises Unreadable: it cannot be opened.
+    """
+    if data.startswith(_ZIP):
+        _check_size(data)
+    try:
+        with python_calamine.load_workbook(io.BytesIO(data)) as workbook:
+            for name in workbook.sheet_names:
+                sheet = workbook.get_sheet_by_name(name)
+                if sheet.end is not None:
+                    _check_cells(sheet.end[0] + 1, sheet.end[1] + 1)
+                    yield name, _rows(sheet)
+    except python_calamine.PasswordError:
+        raise Unreadable("it is protected by a password: save it without one") from None
+    except python_calamine.CalamineError as error:
+        raise Unreadable(
+            f"it is no workbook of Excel or LibreOffice that can be read ({error});"
+            " it may be damaged or span too many cells: save its table as CSV"
+        ) from None
+
+
+def _rows(sheet: python_calamine.CalamineSheet) -> Iterator[tuple[int, list[Any]]]:
+    for number, row in enumerate(sheet.iter_rows(), 1):
+        yield number, [_cell(value) for value in row]
+
+
+def _cell(value: object) -> str | Decimal:
+    match value:
+        case bool():
+            return str(value).lower()
+        case int():
+            return Decimal(value)
+        case float():
+            return Decimal(format(value, _DIGITS))
+        case datetime.datetime() | datetime.date() | datetime.time():
+            return value.isoformat()
+        case _:
+            return str(value)
+
+
+def _check_size(data: bytes) -> None:
+    """Refuse what takes far more memory than its file.
+
+    A sheet takes as much as the rectangle that its cells span: a single one that
+    somebody has left at the lower right corner makes it 17 thousand million.
+
+    This check gives the usual accidents a precise message. It does not find every
+    such file, so callers also limit the memory of the process that reads.
+    """
+    try:
+        with zipfile.ZipFile(io.BytesIO(data)) as parts:
+            if sum(part.file_size for part in parts.infolist()) > (
+                IMPORT_UNZIPPED_BYTES_MAX
+            ):
+                raise Unreadable(
+                    f"it unfolds to more than {IMPORT_UNZIPPED_BYTES_MAX // _MIB} MiB"
+                )
+            for name in parts.namelist():
+                if name.startswith("xl/worksheets/") and name.endswith(".xml"):
+                    _check_span(parts.read(name))
+    except _DAMAGED:
+        raise Unreadable("it is a damaged workbook: save it again") from None
+
+
+def _check_span(sheet: bytes) -> None:
+    rows, column = 0, b""
+    for place in _PLACE.finditer(sheet):
+        rows = max(rows, int(place[2]))
+        if (len(place[1]), place[1]) > (len(column), column):
+            column = place[1]
+    _check_cells(rows, _number(column))
+
+
+def _check_cells(rows: int, columns: int) -> None:
+    if rows * columns > IMPORT_WORKBOOK_CELLS_MAX:
+        raise Unreadable(
+            f"a sheet reaches over {rows} rows and {columns} columns: delete what"
+            " stands far from its table, or save the table as CSV"
+        )
+
+
+def _number(column: bytes) -> int:
+    """Return the number of a column, of letters such as AB."""
+    number = 0
+    for letter in column:
+        number = 26 * number + int(letter) - 64
+    return number

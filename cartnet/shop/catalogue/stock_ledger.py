@@ -1,0 +1,109 @@
+"""Whether stock is conserved (S7): what was put in and what is left, against what sold.
+
+For each item ever known, ``initial + operator's changes - stock`` is the sum of its
+quantities over all takings that were not returned. A look that goes on from the one
+before reads only what is new since: takings, returns, and items by their revisions.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+import msgspec
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.base.environment import Cursor
+    from cartnet.replication.objects.tables import Tables
+
+
+class Balance(msgspec.Struct, frozen=True):
+    """Whether the stock of every item adds up.
+
+    :ivar items: how many there are, the removed ones included.
+    :ivar revision: the inventory's, of which this is true.
+    """
+
+    conserved: bool
+    items: int
+    revision: int
+
+
+@dataclass(frozen=True)
+class Books:
+    """Every item's books, as of a revision of the inventory.
+
+    Rows are numbered anew by a snapshot: no books are carried over one.
+
+    :ivar gone: how much of each item is missing from what was put in; -1 where its
+        stock is below zero.
+    :ivar sold: how much of each was taken, by the lines up to ``through_row``, less
+        what has come back, by the returns up to ``through_return``.
+    :ivar wrong: the items of which these differ.
+    """
+
+    revision: int = 0
+    through_row: int = 0
+    through_return: int = 0
+    gone: Mapping[str, int] = field(default_factory=dict)
+    sold: Mapping[str, int] = field(default_factory=dict)
+    wrong: frozenset[str] = frozenset()
+
+    @property
+    def balance(self) -> Balance:
+        return Balance(not self.wrong, len(self.gone), self.revision)
+
+
+def look(tables: Tables, before: Books) -> Books:
+    """Return the books as they are now."""
+    cursor = tables.cursor
+    cursor.execute(
+        "SELECT item, CASE WHEN stock < 0 THEN -1"
+        " ELSE initial_stock + operator_changes - stock END, revision"
+        " FROM items WHERE revision > ? ORDER BY revision",
+        (before.revision,),
+    )
+    changed = cursor.fetchall()
+    last_row, last_return = (
+        _last_row(cursor, table) for table in ("taking_lines", "returns")
+    )
+    if not changed and (last_row, last_return) == (
+        before.through_row,
+        before.through_return,
+    ):
+        return before
+    cursor.execute(
+        "SELECT item, SUM(quantity) FROM taking_lines WHERE rowid > ? AND rowid <= ?"
+        " GROUP BY item ORDER BY item",
+        (before.through_row, last_row),
+    )
+    gone = {**before.gone, **{item: missing for item, missing, _ in changed}}
+    sold, taken = dict(before.sold), dict(cursor.fetchall())
+    cursor.execute(
+        "SELECT l.item, SUM(l.quantity) FROM returns r JOIN taking_lines l"
+        " ON l.group_id = r.group_id AND l.order_index = r.order_index"
+        " WHERE r.rowid > ? AND r.rowid <= ? GROUP BY l.item ORDER BY l.item",
+        (before.through_return, last_return),
+    )
+    for item, quantity in cursor.fetchall():
+        taken[item] = taken.get(item, 0) - quantity
+    for item, quantity in taken.items():
+        sold[item] = sold.get(item, 0) + quantity
+    looked_at = {item for item, *_ in changed} | taken.keys() | before.wrong
+    wrong = {item for item in looked_at if gone.get(item, 0) != sold.get(item, 0)}
+    return Books(
+        changed[-1][2] if changed else before.revision,
+        last_row,
+        last_return,
+        gone,
+        sold,
+        frozenset(wrong),
+    )
+
+
+def _last_row(cursor: Cursor, table: str) -> int:
+    cursor.execute(f"SELECT COALESCE(MAX(rowid), 0) FROM {table}")  # noqa: S608 (ours)
+    last: int = cursor.fetchone()[0]
+    return last

@@ -1,0 +1,20 @@
+"""Webhooks and mail about orders.
+
+The inventory's log records each subscriber's progress, so a new leader continues from
+there. A subscriber that is down delays only its own events.
+
+Read in this order::
+
+    rules.py           undelivered mails in the state machine
+    errors.py          the ways in which a delivery can fail
+    subscribers.py     creates the configured subscribers
+    delivery.py        sends the order feed to one subscriber
+    webhook.py         sends an event as a signed POST
+    mail_texts.py      the subjects and texts of mails
+    mail_addresses.py  encodes and checks e-mail addresses
+    mail.py            encodes a mail and submits it
+    mail_queue.py      defers single mails and retries them
+    smtp.py            the SMTP client
+    smtp_replies.py    decides which rejections are permanent
+    reset_mail.py      mails password reset links
+"""

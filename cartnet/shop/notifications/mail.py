@@ -1,0 +1,89 @@
+"""Turns messages into mails and submits them to the configured server."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from email.message import EmailMessage
+from email.policy import SMTP
+from email.utils import format_datetime, parseaddr
+from typing import TYPE_CHECKING, Any
+
+from cartnet.shop.notifications.errors import MailRejected
+from cartnet.shop.notifications.mail_addresses import encode_address
+from cartnet.shop.notifications.smtp import submit
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.config.notifications import Mail
+    from cartnet.shop.machines.results import Order
+    from cartnet.shop.notifications.mail_texts import Message
+
+
+class Mailer:
+    """Sends messages through the shop's mail server."""
+
+    def __init__(self, settings: Mail, reactor: Any, clock: IReactorTime) -> None:
+        self._settings = settings
+        self._reactor = reactor
+        self._clock = clock
+
+    async def send(self, message: Message, message_id: str) -> None:
+        """Make one attempt to send a message.
+
+        :param message_id: the same for every attempt, so that mail programs recognise
+            a duplicate.
+        :raises Undelivered: the server accepts no mail at the moment.
+        :raises MailRejected: this message was not accepted, or cannot be addressed.
+        """
+        sender, recipient = self._settings.sender, self._recipient(message.to)
+        await submit(
+            self._settings,
+            self._reactor,
+            self._clock,
+            sender=_mailbox(sender),
+            recipient=recipient,
+            content=_encode(message, sender, recipient, message_id),
+        )
+
+    def _recipient(self, address: str) -> str:
+        if address == self._settings.owner:
+            return _mailbox(address)
+        try:
+            return encode_address(address)
+        except ValueError as error:
+            why = f"the address cannot be used: {error}"
+            raise MailRejected(why, permanent=True) from None
+
+
+@dataclass(frozen=True)
+class MailReceiver:
+    """A receiver of the order feed that is reached by mail: the customers or the owner.
+
+    :ivar name: its name in the log.
+    :ivar write: returns the message for an order's latest change, if there is one.
+    """
+
+    name: str
+    write: Callable[[Order], Message | None]
+    mailer: Mailer
+
+
+def _mailbox(configured: str) -> str:
+    """Return a configured address for the envelope; it may be ``Shop<a@example>``."""
+    return parseaddr(configured)[1] or configured
+
+
+def _encode(message: Message, sender: str, recipient: str, message_id: str) -> bytes:
+    mail = EmailMessage(SMTP.clone(cte_type="7bit"))
+    mail["Subject"] = " ".join(message.subject.split())
+    mail["Date"] = format_datetime(datetime.fromtimestamp(message.at, UTC))
+    mail["Auto-Submitted"] = "auto-generated"
+    mail.set_content(message.text)
+    # The email package would parse these again, and mangle a non-ASCII local part.
+    domain = _mailbox(sender).rpartition("@")[2]
+    head = f"From: {sender}\r\nTo: {recipient}\r\nMessage-ID: <{message_id}@{domain}>"
+    return f"{head}\r\n".encode() + mail.as_bytes()

@@ -1,0 +1,327 @@
+"""Sends the mails of one receiver so that no single mail holds up the others.
+
+A mail that is rejected, or that the server is slow to accept, is recorded in the
+inventory's log, and the feed moves on. Whichever process leads the inventory retries
+the recorded mails.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+import msgspec
+from msgspec.structs import asdict, replace
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.base.limits import FEED_RETRY_SECONDS
+from cartnet.base.timeouts import Turns, pause, within
+from cartnet.replication.objects.group import group_id
+from cartnet.shop.machines.inventory_commands import ForgetMail, NoteMail
+from cartnet.shop.machines.results import Order
+from cartnet.shop.machines.state import UndeliveredMail
+from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mail_texts import happened
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Coroutine
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.machines.commands import Command
+    from cartnet.shop.notifications.mail import MailReceiver
+    from cartnet.shop.orders.feed import Event, OrderFeed
+
+T = TypeVar("T")
+
+PATIENCE_SECONDS: Final = 10.0
+"""An attempt that takes longer continues in the background, and the next one begins."""
+
+CONNECTIONS_MAX: Final = 8
+"""First attempts that may run at once. Retries have the same number to themselves."""
+
+POLL_SECONDS: Final = 2.0
+
+RETRY_SECONDS_MIN: Final = 60
+RETRY_SECONDS_MAX: Final = 3600
+"""Between these bounds, the pause before a retry is as long as the mail has waited."""
+
+GIVE_UP_SECONDS: Final = 5 * 24 * 3600
+"""A mail that is still deferred then has failed (RFC 5321, section 4.5.4.1)."""
+
+FAILED_KEPT_SECONDS: Final = 30 * 24 * 3600
+
+UNRECORDED_SECONDS_MAX: Final = 15 * 60
+"""How long a deferred mail may hold up the others while the log cannot record it."""
+
+_ORDER: Final = msgspec.json.Decoder(Order | None)
+
+
+class MailQueue:
+    """Sends new mails as :meth:`send` is given their events, and retries deferred ones.
+
+    :param store: the inventory's.
+    :param failed: called with any unexpected failure of the background work.
+    """
+
+    def __init__(
+        self,
+        receiver: MailReceiver,
+        store: Store,
+        orders: OrderFeed,
+        clock: IReactorTime,
+        request_timeout: float,
+        logger: Logger,
+        failed: Callable[[Failure], None],
+    ) -> None:
+        self._receiver = receiver
+        self._store = store
+        self._orders = orders
+        self._clock = clock
+        self._request_timeout = request_timeout
+        self._logger = logger
+        self._failed = failed
+        self._first_attempts = Turns(CONNECTIONS_MAX)
+        self._retries = Turns(CONNECTIONS_MAX)
+        self._tasks: list[Deferred[Any]] = []
+        # The places of the mails that are being sent, until their outcome is recorded.
+        self._busy: set[int] = set()
+        # During an upgrade: the current mail's cursor, and when it was first tried.
+        self._unrecorded = "", 0.0
+        self._start(self._retry_forever()).addErrback(failed)
+
+    def stop(self) -> None:
+        """Abort all attempts. The caller cancels a pending :meth:`send` first."""
+        # The retry loop is the first task, so no new ones start after it is cancelled.
+        for task in list(self._tasks):
+            task.addErrback(lambda failure: failure.trap(CancelledError))
+            task.cancel()
+
+    # --- First attempts --------------------------------------------------------------
+
+    async def send(self, event: Event) -> None:
+        """Deliver the mail for an event, if it has one, or record it as undelivered.
+
+        :raises Undelivered: the server accepts no mail at the moment.
+        """
+        order = _ORDER.decode(event.order)
+        place = int(event.cursor.rpartition("-")[2])
+        if order is None or not self._has_mail(order):
+            return
+        if self._store.version < versions.V7:
+            await self._send_unrecorded(event.cursor, order)
+            return
+        now = self._store.now()
+        mail = UndeliveredMail(
+            self._receiver.name,
+            place,
+            order.id,
+            order.number,
+            event=happened(order)[0],
+            first_tried_at=now,
+            why="the server has not answered yet",
+            due_at=now,
+            failed=0,
+        )
+        is_behind = partial(undelivered.is_behind, mail=mail)
+        if bool(order.changes) and await self._read(is_behind):
+            why = "it waits for an earlier mail about this order"
+            await self._record(replace(mail, why=why))
+            return
+        await self._first_attempts.acquire()
+        attempt = self._start(self._attempt(event.cursor, order))
+        _finally(attempt, self._first_attempts.release)
+        if not await self._ends_soon(attempt):
+            self._busy.add(place)
+            await self._record(mail)
+            self._start_busy(place, self._settle(mail, attempt))
+            return
+        error = await attempt
+        if isinstance(error, Undelivered):
+            raise error
+        if error is not None:
+            await self._record_error(mail, error)
+
+    async def _send_unrecorded(self, cursor: str, order: Order) -> None:
+        """Send a mail during an upgrade, while the log cannot record mails yet."""
+        error = await self._attempt(cursor, order)
+        if self._unrecorded[0] != cursor:
+            self._unrecorded = cursor, self._clock.seconds()
+        is_late = self._clock.seconds() - self._unrecorded[1] >= UNRECORDED_SECONDS_MAX
+        if isinstance(error, MailRejected) and (error.permanent or is_late):
+            self._warn(order.number or order.id, "has failed", str(error))
+        elif error is not None:
+            raise Undelivered(str(error))
+
+    def _has_mail(self, order: Order) -> bool:
+        try:
+            return self._receiver.write(order) is not None
+        except Exception:
+            return True  # The attempt fails in the same way, and records that.
+
+    async def _attempt(
+        self, cursor: str, order: Order
+    ) -> MailRejected | Undelivered | None:
+        """Write a mail and send it; return the error, or None on success."""
+        receiver = self._receiver
+        try:
+            message = receiver.write(order)
+            if message is not None:
+                message_id = f"{cursor}.{receiver.name.rpartition(' ')[2]}"
+                await receiver.mailer.send(message, message_id)
+        except (MailRejected, Undelivered) as error:
+            return error
+        except CancelledError:
+            raise
+        except Exception as error:
+            self._logger.failure("{name}: a mail cannot be made", name=receiver.name)
+            why = f"the mail cannot be made ({type(error).__name__})"
+            return MailRejected(why, permanent=True)
+        return None
+
+    # --- Retries ---------------------------------------------------------------------
+
+    async def _retry_forever(self) -> None:
+        name = self._receiver.name
+        while True:
+            await pause(self._clock, POLL_SECONDS)
+            due = await self._read(
+                lambda tables: undelivered.due(tables, name, self._store.now())
+            )
+            for mail in due:
+                if mail.place not in self._busy:
+                    await self._retries.acquire()
+                    retry = self._start_busy(mail.place, self._retry(mail.place))
+                    _finally(retry, self._retries.release)
+                    await self._ends_soon(retry)
+
+    async def _retry(self, place: int) -> None:
+        # The mail may have been delivered since it was listed as due.
+        key = self._receiver.name, place
+        mail = await self._read(lambda tables: tables.get(UndeliveredMail, key))
+        if mail is None or mail.due_at > self._store.now():
+            return
+        if mail.failed:
+            await self._propose(ForgetMail(*key))
+            return
+        try:
+            found = await self._event_of(mail)
+        except Refused:
+            return  # Its shard is unavailable, so the mail stays due.
+        if found is None:
+            await self._propose(ForgetMail(*key))
+        else:
+            await self._settle(mail, self._attempt(*found))
+
+    async def _event_of(self, mail: UndeliveredMail) -> tuple[str, Order] | None:
+        """Return the cursor and the order of a mail's event; None if that is lost."""
+        feed_id = await self._read(group_id)
+        after = f"{feed_id}-{mail.place - 1}" if mail.place > 1 else None
+        deadline = self._clock.seconds() + self._request_timeout
+        for event in await self._orders.read(after, 1, deadline):
+            order = _ORDER.decode(event.order)
+            if order is not None and order.id == mail.order_id:
+                return event.cursor, order
+        return None
+
+    # --- Outcomes --------------------------------------------------------------------
+
+    async def _settle(
+        self,
+        mail: UndeliveredMail,
+        attempt: Awaitable[MailRejected | Undelivered | None],
+    ) -> None:
+        """Wait for an attempt to send a recorded mail, and record its outcome."""
+        error = await attempt
+        if error is None:
+            await self._propose(ForgetMail(mail.name, mail.place))
+        else:
+            await self._record_error(mail, error)
+
+    async def _record_error(
+        self, mail: UndeliveredMail, error: MailRejected | Undelivered
+    ) -> None:
+        now, why = self._store.now(), str(error)
+        waited = now - mail.first_tried_at
+        # No mail fails because the server is away, however long that lasts.
+        failed = isinstance(error, MailRejected) and (
+            error.permanent or waited >= GIVE_UP_SECONDS
+        )
+        delay = min(max(waited, RETRY_SECONDS_MIN), RETRY_SECONDS_MAX)
+        if failed or why != mail.why:
+            outcome = "has failed" if failed else "is deferred"
+            self._warn(mail.number or mail.order_id, outcome, why)
+        due_at = now + (FAILED_KEPT_SECONDS if failed else delay)
+        await self._record(replace(mail, why=why, due_at=due_at, failed=int(failed)))
+
+    def _warn(self, order: int | str, outcome: str, why: str) -> None:
+        self._logger.warn(
+            "{name}: the mail about order {order} {outcome}: {why}",
+            name=self._receiver.name,
+            order=order,
+            outcome=outcome,
+            why=why,
+        )
+
+    async def _record(self, mail: UndeliveredMail) -> None:
+        await self._propose(NoteMail(**asdict(mail)))
+
+    # --- Waiting ---------------------------------------------------------------------
+
+    async def _propose(self, command: Command) -> None:
+        await self._until_answered(lambda: self._store.propose(command))
+
+    async def _read(self, query: Callable[[Tables], T]) -> T:
+        return await self._until_answered(lambda: self._store.read(query))
+
+    async def _until_answered(self, ask: Callable[[], Deferred[T]]) -> T:
+        """Repeat a request to the store until it succeeds: a lost outcome would
+        duplicate a mail."""
+        while True:
+            with suppress(Refused):
+                return await within(self._clock, self._request_timeout, ask(), _late)
+            await pause(self._clock, FEED_RETRY_SECONDS)
+
+    def _start(self, work: Coroutine[Deferred[Any], Any, T]) -> Deferred[T]:
+        """Run a task that :meth:`stop` cancels."""
+        task = Deferred.fromCoroutine(work)
+        self._tasks.append(task)
+        return _finally(task, lambda: self._tasks.remove(task))
+
+    def _start_busy(
+        self, place: int, work: Coroutine[Deferred[Any], Any, None]
+    ) -> Deferred[None]:
+        """Run a task for a recorded mail, which is not retried until the task ends."""
+        self._busy.add(place)
+        task = _finally(self._start(work), lambda: self._busy.remove(place))
+        return task.addErrback(self._failed)
+
+    async def _ends_soon(self, task: Deferred[Any]) -> bool:
+        """Wait for a task for a short time; return whether it has ended."""
+        ended: Deferred[bool] = Deferred()
+        _finally(task, lambda: None if ended.called else ended.callback(True))
+        ended.addTimeout(PATIENCE_SECONDS, self._clock, lambda *_: False)
+        return await ended
+
+
+def _finally(task: Deferred[T], action: Callable[[], None]) -> Deferred[T]:
+    """Call an action when a task ends, and keep the task's result."""
+
+    def ended(result: T | Failure) -> T | Failure:
+        action()
+        return result
+
+    task.addBoth(ended)
+    return task
+
+
+def _late() -> Refused:
+    return Refused("timeout", "no answer in time")

@@ -1,0 +1,84 @@
+"""Links to new passwords, by mail: at once, or within some minutes.
+
+None is kept on disk: who gets no mail asks again.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from twisted.internet.defer import Deferred
+
+from cartnet.base.limits import (
+    DELIVERY_RETRY_SECONDS_MAX,
+    DELIVERY_RETRY_SECONDS_MIN,
+    RESET_MAIL_SECONDS_MAX,
+    RESET_MAILS_WAITING_MAX,
+)
+from cartnet.base.timeouts import Turns, pause
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mail import Mailer
+from cartnet.shop.notifications.mail_texts import new_password
+
+if TYPE_CHECKING:
+    from typing import Any
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Seams
+    from cartnet.config.notifications import Mail
+    from cartnet.config.shop import Shop
+    from cartnet.shop.notifications.mail_texts import Message
+
+CONNECTIONS_MAX: Final = 32
+
+
+class LinkMail:
+    """Mails links, while whoever has asked for one is answered already."""
+
+    def __init__(
+        self, shop: Shop, mail: Mail, reactor: Any, seams: Seams, logger: Logger
+    ) -> None:
+        self._shop = shop
+        self._seams = seams
+        self._logger = logger
+        self._mailer = Mailer(mail, reactor, seams.clock)
+        self._connections = Turns(CONNECTIONS_MAX)
+        self._waiting = 0
+
+    def __call__(self, address: str, username: str, link: str) -> None:
+        """Have a link to a new password mailed, if that can be had soon."""
+        if self._waiting >= RESET_MAILS_WAITING_MAX:
+            self._logger.warn("a link to a new password is not sent: too many wait")
+            return
+        self._waiting += 1
+        at = int(self._seams.wall())
+        message = new_password(self._shop, address, username, link, at)
+        name = f"password.{self._seams.token_bytes(16).hex()}"
+        sending = Deferred.fromCoroutine(self._send(message, name))
+        sending.addErrback(
+            lambda failure: self._logger.failure("a mail broke", failure)
+        )
+        sending.addBoth(self._sent)
+
+    def _sent(self, _: object) -> None:
+        self._waiting -= 1
+
+    async def _send(self, message: Message, name: str) -> None:
+        clock, delay = self._seams.clock, DELIVERY_RETRY_SECONDS_MIN
+        deadline = clock.seconds() + RESET_MAIL_SECONDS_MAX
+        why = "too many others were being sent"
+        while True:
+            try:
+                async with self._connections:
+                    if clock.seconds() > deadline:
+                        break
+                    await self._mailer.send(message, name)
+                return
+            except (MailRejected, Undelivered) as error:
+                why = str(error)
+                if isinstance(error, MailRejected) and error.permanent:
+                    break
+            await pause(clock, delay)
+            delay = min(2 * delay, DELIVERY_RETRY_SECONDS_MAX)
+        self._logger.warn("a link to a new password is not sent: {why}", why=why)

@@ -1,0 +1,291 @@
+"""An SMTP client that submits one mail per connection (RFC 5321).
+
+Twisted's client has one timeout for all commands, does not say which command was
+rejected, and lacks SMTPUTF8.
+"""
+
+from __future__ import annotations
+
+import base64
+import hmac
+import re
+from typing import TYPE_CHECKING, Any, Final
+
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import TimeoutError as TimedOut
+from twisted.internet.endpoints import HostnameEndpoint, wrapClientTLS
+from twisted.internet.error import ConnectingCancelledError
+from twisted.internet.protocol import Factory, Protocol, connectionDone
+from twisted.internet.ssl import optionsForClientTLS
+from twisted.mail.smtp import DNSNAME
+from typing_extensions import override
+
+from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
+from cartnet.base.quoting import one_line
+from cartnet.shop.notifications.errors import MailRejected, Undelivered, described
+from cartnet.shop.notifications.smtp_replies import Reply, rejection
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.python.failure import Failure
+
+    from cartnet.config.notifications import Mail
+
+COMMAND_SECONDS: Final = 5 * 60
+DATA_SECONDS: Final = 2 * 60
+MESSAGE_SECONDS: Final = 10 * 60
+"""The timeouts of RFC 5321, section 4.5.3.2. The last is long because a server that is
+still working on a message usually delivers it, so that a retry makes a duplicate."""
+
+REPLY_BYTES_MAX: Final = 64 * 1024
+
+_REPLY_LINE: Final = re.compile(r"([2-5][0-9][0-9])(?:([ -])(.*))?", re.DOTALL)
+
+
+async def submit(
+    server: Mail,
+    reactor: Any,
+    clock: IReactorTime,
+    *,
+    sender: str,
+    recipient: str,
+    content: bytes,
+) -> None:
+    """Submit a mail whose lines end in CRLF.
+
+    :raises Undelivered: the server accepts no mail from this shop at the moment.
+    :raises MailRejected: the server did not accept this mail.
+    """
+    connection = await _connect(server, reactor, clock)
+    try:
+        extensions = await _open_session(connection, server)
+        await _send_sender(connection, sender, recipient, extensions)
+        await _send_mail(connection, recipient, content)
+    finally:
+        connection.close()
+
+
+class _Connection(Protocol):
+    """Sends commands and reads their replies, one at a time."""
+
+    transport: Any
+
+    def __init__(self, clock: IReactorTime) -> None:
+        self._clock = clock
+        self._received = b""
+        self._lost: str | None = None
+        self._woken: Deferred[None] | None = None
+        self._awaits_reply = False
+
+    @override
+    def dataReceived(self, data: bytes) -> None:
+        self._received += data
+        if len(self._received) > REPLY_BYTES_MAX:
+            self._received, self._lost = b"", "the server's reply is too long"
+            self.transport.abortConnection()
+        self._wake()
+
+    @override
+    def connectionLost(self, reason: Failure = connectionDone) -> None:
+        assert reason.value is not None
+        self._lost = self._lost or described(reason.value)
+        self._wake()
+
+    def _wake(self) -> None:
+        woken, self._woken = self._woken, None
+        if woken is not None and not woken.called:
+            woken.callback(None)
+
+    async def ask(
+        self, step: str, line: bytes | None, seconds: float = COMMAND_SECONDS
+    ) -> Reply:
+        """Send a line, if there is one, and return the next reply.
+
+        :param step: the name of the command in error messages.
+        :raises Undelivered: no valid reply came in time.
+        """
+        self._awaits_reply = True
+        if line is not None:
+            self.transport.write(line + b"\r\n")
+        reading = Deferred.fromCoroutine(self._read_reply(step))
+        try:
+            reply = await reading.addTimeout(seconds, self._clock)
+        except TimedOut:
+            raise Undelivered(f"no answer to {step} within {seconds:g} s") from None
+        self._awaits_reply = False
+        return reply
+
+    async def _read_reply(self, step: str) -> Reply:
+        while (reply := self._take_reply(step)) is None:
+            if self._lost is not None:
+                raise Undelivered(f"no answer to {step}: {self._lost}")
+            self._woken = Deferred()
+            await self._woken
+        return reply
+
+    def _take_reply(self, step: str) -> Reply | None:
+        """Remove the first reply from the buffer and return it, if it is complete."""
+        *lines, rest = self._received.split(b"\n")
+        texts = []
+        for count, line in enumerate(lines, 1):
+            parsed = _REPLY_LINE.fullmatch(line.decode(errors="replace").rstrip("\r"))
+            if parsed is None or line[:3] != lines[0][:3]:
+                raise Undelivered(f"the answer to {step} is not SMTP")
+            texts.append(parsed[3] or "")
+            if parsed[2] != "-":
+                self._received = b"\n".join([*lines[count:], rest])
+                return Reply(int(parsed[1]), tuple(texts))
+        return None
+
+    def start_tls(self, host: str) -> None:
+        """Switch to TLS, and discard what was received without it (RFC 3207)."""
+        self._received = b""
+        self.transport.startTLS(optionsForClientTLS(host))
+
+    def close(self) -> None:
+        """End the session without waiting for the server."""
+        if self._lost is not None:
+            return
+        if self._awaits_reply:
+            self.transport.abortConnection()
+        else:
+            self.transport.write(b"QUIT\r\n")
+            self.transport.loseConnection()
+
+
+async def _connect(server: Mail, reactor: Any, clock: IReactorTime) -> _Connection:
+    try:
+        endpoint: Any = HostnameEndpoint(
+            reactor, server.server.encode(), server.port, DELIVERY_CONNECT_SECONDS_MAX
+        )
+        if server.tls == "tls":
+            endpoint = wrapClientTLS(optionsForClientTLS(server.server), endpoint)
+        factory = Factory.forProtocol(lambda: _Connection(clock))
+        factory.noisy = False
+        connection: _Connection = await endpoint.connect(factory)
+    except (CancelledError, ConnectingCancelledError):
+        raise CancelledError from None
+    except Exception as error:
+        # Errors of name resolution, of sockets and of TLS have no common base.
+        raise Undelivered(described(error)) from None
+    return connection
+
+
+def _require_success(reply: Reply, step: str) -> None:
+    """Check the reply to a step that comes before the server knows the recipient."""
+    if reply.code // 100 != 2:
+        said = one_line(" ".join(reply.lines), 160)
+        raise Undelivered(f"the server answers {step} with {reply.code} {said}".strip())
+
+
+async def _open_session(connection: _Connection, server: Mail) -> dict[str, list[str]]:
+    """Greet, secure and authenticate as configured; return the server's extensions."""
+    _require_success(await connection.ask("the connection", None), "the connection")
+    extensions = await _greet(connection)
+    if server.tls == "starttls":
+        if "STARTTLS" not in extensions:
+            raise Undelivered("the server does not offer STARTTLS: check [mail] tls")
+        _require_success(await connection.ask("STARTTLS", b"STARTTLS"), "STARTTLS")
+        connection.start_tls(server.server)
+        extensions = await _greet(connection, "EHLO over TLS")
+    if server.user is not None:
+        user, password = server.user.encode(), (server.password or "").encode()
+        reply = await _log_in(connection, extensions.get("AUTH", []), user, password)
+        if reply.code != 235:
+            # The server's own words may repeat the credentials.
+            raise Undelivered(
+                f"the server answers AUTH with {reply.codes}:"
+                " check [mail] user and password"
+            )
+    return extensions
+
+
+async def _greet(connection: _Connection, step: str = "EHLO") -> dict[str, list[str]]:
+    """Introduce this host; return each extension's keyword with its parameters."""
+    name = DNSNAME
+    if b"." not in name:
+        # A host without a qualified name gives its address (RFC 5321, section 4.1.4).
+        host = connection.transport.getHost().host
+        name = (f"[IPv6:{host}]" if ":" in host else f"[{host}]").encode()
+    reply = await connection.ask(step, b"EHLO " + name)
+    if reply.code in (500, 502):
+        _require_success(await connection.ask("HELO", b"HELO " + name), "HELO")
+        return {}
+    _require_success(reply, step)
+    offers = [line.upper().split() for line in reply.lines[1:]]
+    return {words[0]: words[1:] for words in offers if words}
+
+
+async def _log_in(
+    connection: _Connection, mechanisms: list[str], user: bytes, password: bytes
+) -> Reply:
+    """Authenticate with a mechanism that the server offers (RFC 4954)."""
+
+    async def respond(challenge: Reply, response: bytes) -> Reply:
+        if challenge.code != 334:
+            return challenge
+        return await connection.ask("AUTH", base64.b64encode(response))
+
+    if "CRAM-MD5" in mechanisms:
+        reply = await connection.ask("AUTH", b"AUTH CRAM-MD5")
+        try:
+            nonce = base64.b64decode(reply.lines[0])
+        except ValueError:
+            return reply
+        digest = hmac.new(password, nonce, "md5").hexdigest().encode()
+        return await respond(reply, user + b" " + digest)
+    if "LOGIN" in mechanisms:
+        reply = await connection.ask("AUTH", b"AUTH LOGIN")
+        return await respond(await respond(reply, user), password)
+    if "PLAIN" in mechanisms:
+        credentials = base64.b64encode(b"\0" + user + b"\0" + password)
+        return await connection.ask("AUTH", b"AUTH PLAIN " + credentials)
+    raise Undelivered(
+        "the server offers no AUTH with PLAIN, LOGIN or CRAM-MD5:"
+        " check [mail] user and tls"
+    )
+
+
+async def _send_sender(
+    connection: _Connection,
+    sender: str,
+    recipient: str,
+    extensions: dict[str, list[str]],
+) -> None:
+    command = f"MAIL FROM:<{sender}>".encode()
+    if recipient.isascii():
+        _require_success(await connection.ask("MAIL", command), "MAIL")
+    elif "SMTPUTF8" in extensions:
+        # The command depends on the recipient now, and so may its failure.
+        await _mail_step(connection, "MAIL", command + b" SMTPUTF8")
+    else:
+        raise MailRejected(
+            "the address is not ASCII, and the server does not offer SMTPUTF8",
+            permanent=True,
+        )
+
+
+async def _send_mail(connection: _Connection, recipient: str, content: bytes) -> None:
+    await _mail_step(connection, "RCPT", f"RCPT TO:<{recipient}>".encode())
+    await _mail_step(connection, "DATA", b"DATA", DATA_SECONDS, expected=3)
+    stuffed = re.sub(rb"(?m)^\.", b"..", content)
+    await _mail_step(connection, "the message", stuffed + b".", MESSAGE_SECONDS)
+
+
+async def _mail_step(
+    connection: _Connection,
+    step: str,
+    line: bytes,
+    seconds: float = COMMAND_SECONDS,
+    expected: int = 2,
+) -> None:
+    """Do a step whose failure may be due to this mail, and so must delay no other.
+
+    :param expected: the first digit of a positive reply.
+    """
+    try:
+        reply = await connection.ask(step, line, seconds)
+    except Undelivered as error:
+        raise MailRejected(str(error), permanent=False) from None
+    if reply.code // 100 != expected:
+        raise rejection(reply, step)

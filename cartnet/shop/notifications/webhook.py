@@ -1,0 +1,143 @@
+"""An event as a POST, with the headers and the signature of Standard Webhooks 1.0."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import hmac
+import re
+from datetime import UTC
+from email.utils import parsedate_to_datetime
+from typing import TYPE_CHECKING, Any, Final
+from urllib.parse import unquote_to_bytes
+
+import msgspec
+import treq
+from twisted.internet.defer import CancelledError
+from twisted.internet.protocol import Protocol
+from twisted.web.client import Agent, HTTPConnectionPool
+from typing_extensions import override
+
+import cartnet
+from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
+from cartnet.config.notifications import PREFIX
+from cartnet.shop.notifications.errors import ReceiverGone, Undelivered, described
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.config.notifications import Webhook
+    from cartnet.shop.orders.feed import Event
+
+_USERINFO: Final = re.compile(r"(?<=://)([^/?#]*)@")
+
+
+class WebhookReceiver:
+    """Whoever answers with 2xx has an event; redirects are not followed.
+
+    :param wall: Unix time in seconds.
+    """
+
+    def __init__(
+        self, webhook: Webhook, reactor: Any, wall: Callable[[], float]
+    ) -> None:
+        self.name = f"{PREFIX}{webhook.name}"
+        self._secret = webhook.secret
+        self._url, self._authorization = _split_credentials(webhook.url)
+        self._wall = wall
+        agent = Agent(
+            reactor,
+            connectTimeout=DELIVERY_CONNECT_SECONDS_MAX,
+            pool=HTTPConnectionPool(reactor, persistent=False),
+        )
+        self._http = treq.client.HTTPClient(agent)
+
+    async def send(self, event: Event) -> None:
+        """Post an event.
+
+        :raises ReceiverGone: the answer was 410.
+        :raises Undelivered: the answer was another one, or none.
+        """
+        body = msgspec.json.encode(event)
+        headers: dict[bytes | str, bytes | str] = {
+            "Content-Type": "application/json",
+            "User-Agent": f"cartnet/{cartnet.__version__}",
+            **self._authorization,
+            **signed(self._secret, event.cursor, self._wall(), body),
+        }
+        try:
+            response = await self._http.post(
+                self._url, data=body, headers=headers, allow_redirects=False
+            )
+        except ValueError:
+            # The error would quote part of the URL, which may be a password.
+            raise Undelivered(
+                "its url is not valid; percent-encode / ? and # in a password"
+            ) from None
+        except Exception as error:
+            # What can go wrong on the way to somebody else's server has no one type.
+            cause = _cause(error)
+            if isinstance(cause, CancelledError):
+                raise cause from None
+            raise Undelivered(described(cause)) from None
+        response.original.deliverBody(_Unread())
+        if 200 <= response.code < 300:
+            return
+        why = f"it answers with status {response.code}"
+        if response.code == 410:
+            raise ReceiverGone(why)
+        header = response.headers.getRawHeaders(b"Retry-After", [b""])[0]
+        seconds = _retry_after(header.decode("latin-1").strip(), self._wall())
+        if seconds > 0:
+            why += " and asks for a pause (Retry-After)"
+        raise Undelivered(why, retry_after=seconds)
+
+
+def _split_credentials(url: str) -> tuple[str, dict[bytes | str, bytes | str]]:
+    """Move ``user:password@`` from a URL into a header for Basic authentication."""
+    found = _USERINFO.match(url, url.index("://") + 3)
+    if found is None:
+        return url, {}
+    user, _, password = found[1].partition(":")
+    credentials = base64.b64encode(unquote_to_bytes(f"{user}:{password}"))
+    bare = url[: found.start()] + url[found.end() :]
+    return bare, {"Authorization": b"Basic " + credentials}
+
+
+def _retry_after(header: str, now: float) -> float:
+    """Return the seconds that a Retry-After header asks for (RFC 9110), or 0."""
+    if header.isascii() and header.isdigit():
+        return float(header)
+    try:
+        date = parsedate_to_datetime(header)
+    except (ValueError, OverflowError):
+        return 0.0
+    return max(0.0, date.replace(tzinfo=date.tzinfo or UTC).timestamp() - now)
+
+
+def signed(
+    secret: bytes, name: str, time: float, body: bytes
+) -> dict[bytes | str, bytes | str]:
+    """Return the headers by which a receiver knows who has sent a body, and when."""
+    content = f"{name}.{int(time)}.".encode() + body
+    signature = base64.b64encode(hmac.digest(secret, content, hashlib.sha256)).decode()
+    return {
+        "webhook-id": name,
+        "webhook-timestamp": str(int(time)),
+        "webhook-signature": f"v1,{signature}",
+    }
+
+
+class _Unread(Protocol):
+    """The status says all: whatever follows is not waited for."""
+
+    @override
+    def connectionMade(self) -> None:
+        assert self.transport is not None
+        self.transport.loseConnection()
+
+
+def _cause(error: Exception) -> Exception:
+    """Twisted wraps what has happened to a request in progress."""
+    reasons = getattr(error, "reasons", None)
+    return reasons[0].value if reasons else error

@@ -1,0 +1,261 @@
+"""What has become of all shards' orders, in one order: read place by place."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+from twisted.internet.defer import CancelledError, Deferred
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import (
+    EVENTS_AT_ONCE_MAX,
+    FEED_RETRY_SECONDS,
+    ORDERS_PAGE_BYTES_MAX,
+)
+from cartnet.base.timeouts import pause
+from cartnet.shop.machines.results import Part, Parts
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator, Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.replication.client.interfaces import Client, Following
+    from cartnet.replication.replica.interfaces import Sink
+    from cartnet.shop.orders.shard_ids import ShardIds
+
+
+class Event(msgspec.Struct, frozen=True):
+    """An event, its order as the shard has encoded it."""
+
+    cursor: str
+    order: msgspec.Raw
+
+
+class _Orders(msgspec.Struct):
+    orders: list[msgspec.Raw]
+
+
+_PARTS = msgspec.json.Decoder(Parts)
+_ORDERS = msgspec.json.Decoder(_Orders)
+_encode = msgspec.json.Encoder().encode
+
+
+class OrderFeed:
+    """Reads the feed from the inventory, which has its places, and from the shards.
+
+    :param ids: finds a shard by its random id.
+    :param request_timeout: seconds within which a read is answered.
+    :param with_access_keys: whether orders have their private links, for mails.
+    """
+
+    def __init__(
+        self,
+        inventory: Client,
+        ids: ShardIds,
+        clock: IReactorTime,
+        request_timeout: float,
+        *,
+        with_access_keys: bool = False,
+    ) -> None:
+        self._options = {"with_access_keys": True} if with_access_keys else {}
+        self._inventory = inventory
+        self._clock = clock
+        self._request_timeout = request_timeout
+        self._ids = ids
+        self._following: Following | None = None
+        self._place = 0
+        self._waiting: dict[Callable[[], None], None] = {}
+
+    # --- Reading ---------------------------------------------------------------------
+
+    async def read(self, after: str | None, limit: int, deadline: float) -> list[Event]:
+        """Return the events that come next, at most ``limit``, and as many as fit a
+        line; none at the end.
+
+        :raises Refused: ``not_found`` for a cursor that the feed does not have.
+        """
+        try:
+            return await self._read(after, limit, deadline)
+        except msgspec.MsgspecError as error:
+            raise Refused("unavailable", f"another version answers: {error}") from None
+
+    async def _read(
+        self, after: str | None, limit: int, deadline: float
+    ) -> list[Event]:
+        answer = await self._inventory.call(
+            "list_places",
+            {"limit": limit} if after is None else {"after": after, "limit": limit},
+            resend=True,
+            deadline=deadline,
+        )
+        places = _PARTS.decode(answer)
+        orders: dict[str, Iterator[msgspec.Raw]] = {}
+        away: Refused | None = None
+        for group_id, parts in _by_shard(places.parts).items():
+            try:
+                orders[group_id] = iter(await self._read_parts(parts, deadline))
+            except Refused as refused:
+                # What comes before its events can be had all the same.
+                orders[group_id], away = iter(()), refused
+        events = _in_order(places, orders)
+        if away is not None and not events:
+            raise away
+        return events
+
+    async def _read_parts(
+        self, parts: list[Part], deadline: float
+    ) -> list[msgspec.Raw]:
+        """Read a shard's events, between which it has no others, all at once."""
+        group_id, after, through = parts[0].group_id, parts[0].after, parts[-1].through
+        shard = await self._ids.find(group_id, deadline)
+        args = {"group_id": group_id, "after": after, "through": through}
+        # Events never change, so that any replica will do which has them by now.
+        for stale in (True, False):
+            if shard is None:
+                break
+            try:
+                answer = await shard.call(
+                    "list_events",
+                    {**args, **self._options},
+                    stale=stale,
+                    resend=True,
+                    deadline=deadline,
+                )
+            except Refused as refused:
+                if refused.code != "not_found":
+                    raise
+                if not stale:
+                    self._ids.forget(group_id)
+                    shard = None
+            else:
+                found = _ORDERS.decode(answer).orders
+                if found:
+                    return found
+        if shard is not None:
+            raise Refused("unavailable", "the events are not there yet: try again")
+        await self._ids.confirm_lost(deadline)
+        # All files of that shard are lost, and its orders with them.
+        return [msgspec.Raw(b"null")] * (through - after)
+
+    # --- Following -------------------------------------------------------------------
+
+    async def next(self, after: str | None) -> list[Event]:
+        """Return the events that come next, however long that takes.
+
+        :raises Refused: ``not_found`` for a cursor that the feed does not have.
+        """
+        while True:
+            place = self._place
+            deadline = self._clock.seconds() + self._request_timeout
+            try:
+                events = await self.read(after, EVENTS_AT_ONCE_MAX, deadline)
+            except Refused as refused:
+                if refused.code == "not_found":
+                    raise
+                await pause(self._clock, FEED_RETRY_SECONDS)
+                continue
+            if events:
+                return events
+            if place == self._place:
+                await self._news()
+
+    def _news(self) -> Deferred[None]:
+        """Fire once there may be something new."""
+        heard: Deferred[None] = Deferred(lambda _: self._leave(wake))
+
+        def wake() -> None:
+            self._leave(wake)
+            heard.callback(None)
+
+        self._waiting[wake] = None
+        if self._following is None:
+            self._following = self._inventory.watch(
+                "watch_places", lambda: None, self._heard
+            )
+        return heard
+
+    def _heard(self, event: msgspec.Raw) -> None:
+        place = msgspec.json.decode(event)["place"]
+        if place != self._place:
+            self._place = place
+            for wake in list(self._waiting):
+                wake()
+
+    def _leave(self, wake: Callable[[], None]) -> None:
+        self._waiting.pop(wake, None)
+
+    def stop(self) -> None:
+        """Follow it no longer."""
+        following, self._following = self._following, None
+        if following is not None:
+            following.stop()
+
+
+def _in_order(
+    places: Parts, orders: Mapping[str, Iterator[msgspec.Raw]]
+) -> list[Event]:
+    """Put the shards' events into the feed's order, up to the first that is missing."""
+    events: list[Event] = []
+    room = ORDERS_PAGE_BYTES_MAX
+    for part in places.parts:
+        for number in range(1, part.through - part.after + 1):
+            order = next(orders[part.group_id], None)
+            room -= 0 if order is None else len(order) + len(places.feed) + 64
+            if order is None or (events and room < 0):
+                return events
+            events.append(Event(f"{places.feed}-{part.place + number}", order))
+    return events
+
+
+def _by_shard(parts: Iterable[Part]) -> dict[str, list[Part]]:
+    found: dict[str, list[Part]] = {}
+    for part in parts:
+        found.setdefault(part.group_id, []).append(part)
+    return found
+
+
+class Subscription:
+    """One who watches the feed: gets each event, in its order, as fast as they read."""
+
+    def __init__(
+        self, feed: OrderFeed, after: str | None, sink: Sink, logger: Logger
+    ) -> None:
+        self._logger = logger
+        self._feed = feed
+        self._after = after
+        self._sink = sink
+        self._room: Deferred[None] | None = None
+        self._sending: Deferred[Any] = Deferred.fromCoroutine(self._send())
+        self._sending.addErrback(self._ended)
+
+    async def _send(self) -> None:
+        while True:
+            for event in await self._feed.next(self._after):
+                while not self._sink.writable:
+                    self._room = Deferred()
+                    await self._room
+                self._after = event.cursor
+                self._sink.send(_encode(event))
+
+    def _ended(self, failure: Failure) -> None:
+        if failure.check(CancelledError):
+            return
+        refused = failure.value
+        if not isinstance(refused, Refused):
+            self._logger.failure("the feed of orders broke for a watcher", failure)
+            refused = Refused("internal", "the feed broke here: watch again")
+        self._sink.end(refused)
+
+    def wake(self) -> None:
+        """The sink is writable again."""
+        room, self._room = self._room, None
+        if room is not None:
+            room.callback(None)
+
+    def cancel(self) -> None:
+        """Send nothing more."""
+        self._sending.cancel()

@@ -1,0 +1,194 @@
+"""What becomes of an order once it is placed: paid, packed, shipped, cancelled.
+
+Of a payment, the end of the time for it and a cancellation that race the one that comes
+first in the log counts. Stock goes back when the inventory has heard of it: until then
+there is a :class:`~cartnet.shop.machines.state.Hold` that says so.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base.limits import ORDER_CHANGES_MAX
+from cartnet.shop.machines import state
+from cartnet.shop.machines.results import Refusal
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.events import record
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.machines import results
+    from cartnet.shop.machines.commands import (
+        CancelOrder,
+        ConfirmPayment,
+        ConfirmRefund,
+        MarkOrder,
+    )
+
+Outcome = orders.Standing | Refusal
+
+UNKNOWN: Final = Refusal("not_found", "There is no such order.")
+PENDING: Final = Refusal(
+    "unavailable", "This order's checkout is not decided yet: try again in a moment."
+)
+CANCELLED: Final = Refusal("conflict", "This order is cancelled.")
+UNPAID: Final = Refusal(
+    "conflict", "This order is not paid yet: confirm its payment first."
+)
+PLACED: Final = Refusal(
+    "conflict", "This order is placed: only the shop can cancel it now."
+)
+CHANGED_TOO_OFTEN: Final = Refusal(
+    "too_large", f"An order takes at most {ORDER_CHANGES_MAX} changes."
+)
+OTHER_PAYMENT: Final = Refusal(
+    "conflict", "This order was paid under another reference."
+)
+NOTHING_DUE: Final = Refusal("conflict", "Nothing has to be paid back for this order.")
+
+
+def mark(
+    tables: Tables, now: int, order: state.Order, command: MarkOrder
+) -> results.Order | Refusal:
+    """Note how far an order is on its way."""
+    if order.placed_at is None:
+        return PENDING
+    if order.status is not None:
+        return UNPAID if order.status == "unpaid" else CANCELLED
+    delivery = None if command.delivery == "open" else command.delivery
+    tracking = order.tracking if command.tracking is None else command.tracking
+    marked = replace(order, delivery=delivery, tracking=tracking or None)
+    notes = command.note, command.internal_note
+    if marked == order and notes == (None, None):
+        return orders.shown(tables, order)
+    if order.changes >= ORDER_CHANGES_MAX:
+        return CHANGED_TOO_OFTEN
+    record(tables, now, marked, command.delivery, command.by, *notes)
+    return _now(tables, order)
+
+
+def cancel(
+    tables: Tables, now: int, order: state.Order, command: CancelOrder, user: str
+) -> Outcome:
+    """Cancel an order once; its stock is to go back, unless it is not fit for that."""
+    if order.placed_at is None:
+        return PENDING
+    if order.status == "cancelled":
+        return orders.standing(tables, order)
+    if command.by is None and order.status != "unpaid":
+        return PLACED
+    # Nobody but the shop can say that its goods are not to be sold again.
+    _cancel(
+        tables,
+        now,
+        order,
+        user,
+        command.reason,
+        restock=command.restock or command.by is None,
+    )
+    return orders.standing(tables, _order(tables, order))
+
+
+def expire(tables: Tables, now: int, order: state.Order) -> orders.Standing:
+    """Cancel an order that was not paid, if its time is over."""
+    hold = tables.get(state.Hold, order.log_index)
+    if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
+        _cancel(tables, now, order, None, "not paid in time", restock=True)
+    return orders.standing(tables, _order(tables, order))
+
+
+def _cancel(
+    tables: Tables,
+    now: int,
+    order: state.Order,
+    by: str | None,
+    reason: str | None,
+    *,
+    restock: bool,
+) -> None:
+    hold = tables.get(state.Hold, order.log_index)
+    if restock:
+        tables.put(state.Hold(order.log_index, 0))
+    elif hold is not None:
+        tables.remove(hold)
+    paid = tables.get(state.Payment, order.log_index)
+    if paid is not None:
+        tables.put(replace(paid, due=1))
+    delivery = "returned" if order.delivery == "shipped" else order.delivery
+    cancelled = replace(order, status="cancelled", delivery=delivery)
+    record(tables, now, cancelled, "cancelled", by, reason)
+
+
+def finish_return(tables: Tables, order: state.Order) -> results.Order:
+    """The inventory has taken back what a cancelled order had."""
+    hold = tables.get(state.Hold, order.log_index)
+    if hold is not None and order.status == "cancelled":
+        tables.remove(hold)
+    return orders.shown(tables, order)
+
+
+def confirm_payment(
+    tables: Tables, now: int, order: state.Order, command: ConfirmPayment, user: str
+) -> results.Order | Refusal:
+    """Place an order that is paid; what comes too late is to be paid back.
+
+    The same payment has the same answer for good: the order as it was then.
+    """
+    if order.placed_at is None:
+        return PENDING
+    if order.total != command.amount:
+        return Refusal(
+            "conflict",
+            f"The order's total is {order.total}, not {command.amount}.",
+            {"total": order.total},
+        )
+    paid = tables.get(state.Payment, order.log_index)
+    if paid is not None:
+        if paid.reference != command.reference:
+            return OTHER_PAYMENT
+        event = tables.get(state.OrderEvent, paid.event)
+        assert event is not None, "events are kept for ever"
+        return orders.then(tables, event)
+    placed, what = order, "paid"
+    if order.status is None:
+        what = "settled"  # It did not wait for that.
+    elif order.status == "unpaid":
+        hold = tables.get(state.Hold, order.log_index)
+        assert hold is not None, "an unpaid order has its stock for a time"
+        tables.remove(hold)
+        placed = replace(order, status=None)
+    event = record(tables, now, placed, what, user, command.reference)
+    due = int(order.status == "cancelled")
+    tables.put(
+        state.Payment(
+            order.log_index, command.reference, command.amount, event.number, due
+        )
+    )
+    return orders.then(tables, event)
+
+
+def confirm_refund(
+    tables: Tables, now: int, order: state.Order, command: ConfirmRefund, user: str
+) -> results.Order | Refusal:
+    """Note that what was paid for a cancelled order has been paid back."""
+    paid = tables.get(state.Payment, order.log_index)
+    if paid is None or order.status != "cancelled":
+        return NOTHING_DUE
+    if paid.due:
+        tables.put(replace(paid, due=0))
+        record(
+            tables, now, order, "refunded", user, command.note, command.internal_note
+        )
+    return _now(tables, order)
+
+
+def _order(tables: Tables, order: state.Order) -> state.Order:
+    now = tables.get(state.Order, order.log_index)
+    assert now is not None, "a placed order stays"
+    return now
+
+
+def _now(tables: Tables, order: state.Order) -> results.Order:
+    return orders.shown(tables, _order(tables, order))

@@ -1,0 +1,94 @@
+"""Tells whoever follows the feed of orders, at any replica, that there is news."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import EVENTS_SECONDS, FEED_RETRY_SECONDS
+from cartnet.base.timeouts import within
+from cartnet.shop.api.poller import Audience, Watcher
+from cartnet.shop.orders import feed_offsets
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.replica.interfaces import Sink
+
+_encode = msgspec.json.Encoder().encode
+
+
+class _Watcher(Watcher):
+    """One who follows, and the last place that it has heard of."""
+
+    def __init__(self, audience: Audience[_Watcher], sink: Sink) -> None:
+        super().__init__(audience, sink)
+        self.place = -1
+
+    def tell(self, place: int) -> None:
+        if self.sink.writable:
+            self.place = place
+            self.sink.send(_encode({"place": place}))
+
+
+class PlaceFeed:
+    """Sends the newest place, and again now and then.
+
+    :param broken: told of a failure that must not be: the replica is to stop.
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        clock: IReactorTime,
+        request_timeout: float,
+        logger: Logger,
+        broken: Callable[[Failure], None],
+    ) -> None:
+        self._store = store
+        self._clock = clock
+        self._request_timeout = request_timeout
+        self._place = 0
+        self._audience: Audience[_Watcher] = Audience(
+            clock, self._send_news, self._keep_alive, logger, broken
+        )
+
+    def subscribe(self, sink: Sink) -> Watcher:
+        return self._audience.join(_Watcher(self._audience, sink))
+
+    def applied(self) -> None:
+        """Something has been applied, which may have given out places."""
+        self._audience.wake()
+
+    def stop(self) -> None:
+        """Forget all watchers; nothing is sent any more."""
+        self._audience.stop()
+
+    async def _send_news(self) -> float:
+        reading = self._store.read(feed_offsets.last_place, stale=True)
+        try:
+            self._place = await within(
+                self._clock, self._request_timeout, reading, _unread
+            )
+        except Refused:
+            self._audience.rounds.due = True
+            return FEED_RETRY_SECONDS
+        for watcher in self._audience:
+            if watcher.place != self._place:
+                watcher.tell(self._place)
+        return EVENTS_SECONDS
+
+    def _keep_alive(self) -> None:
+        for watcher in self._audience:
+            watcher.tell(self._place)
+
+
+def _unread() -> Refused:
+    return Refused("unavailable", "not read in time")

@@ -1,0 +1,304 @@
+"""Orders: begun with a copy of the cart's lines, then placed or forgotten.
+
+An order's id is the group's random id and the log index of its ``begin_checkout``. A
+refused checkout leaves nothing.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX, RETURNS_AT_ONCE_MAX
+from cartnet.replication.objects import group
+from cartnet.shop.machines import results, state
+from cartnet.shop.machines.inventory_commands import TakeLine
+from cartnet.shop.machines.results import CheckoutBegun, Orders, ReturnBegun, ShownLine
+from cartnet.shop.orders import contacts
+from cartnet.shop.orders import events as order_events
+from cartnet.shop.pricing import rules as currency
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.machines.commands import BeginCheckout, Taken
+
+INDEX_MAX: Final = 2**63 - 1
+
+Standing = CheckoutBegun | ReturnBegun | results.Order
+"""An order, or what the inventory has to see to before anybody is told of it."""
+
+
+# --- Reads ---------------------------------------------------------------------------
+
+
+def find(tables: Tables, username: str | None, order: str) -> results.Order | None:
+    """Return the order of that id, or ``None``: also where it is another user's.
+
+    :param username: whose it has to be; anybody's where it is ``None``.
+    """
+    found = by_id(tables, order)
+    if found is None or username not in (None, found.username):
+        return None
+    return shown(tables, found)
+
+
+def listing(tables: Tables, username: str, limit: int, before: str | None) -> Orders:
+    """Return the user's newest orders, at most ``limit`` and as many as fit a line.
+
+    :param before: the ``next`` of the page before, or ``None`` for the first page. That
+        order itself may have been refused meanwhile.
+    :raises Refused: ``not_found`` where ``before`` cannot be an order's id here.
+    """
+    assert limit > 0
+    below = INDEX_MAX
+    if before is not None:
+        index = index_in(before)
+        if index is None or before.rpartition("-")[0] != group.group_id(tables):
+            raise Refused("not_found", "There is no such order to list from.")
+        below = index
+    tables.cursor.execute(
+        "SELECT log_index FROM orders WHERE username = ? AND log_index < ?"
+        " ORDER BY log_index DESC LIMIT ?",
+        (username, below, limit + 1),
+    )
+    indexes = [row[0] for row in tables.cursor.fetchall()]
+    page = fitting(shown(tables, _at(tables, index)) for index in indexes[:limit])
+    assert page or not indexes, "one order always fits"
+    return Orders(tuple(page), page[-1].id if len(page) < len(indexes) else None)
+
+
+def fitting(found: Iterable[results.Order]) -> list[results.Order]:
+    """Return as many orders as fit a line."""
+    page: list[results.Order] = []
+    room = ORDERS_PAGE_BYTES_MAX
+    for order in found:
+        room -= len(msgspec.json.encode(order)) + 1
+        if room < 0:
+            break
+        page.append(order)
+    return page
+
+
+def _at(tables: Tables, index: int) -> state.Order:
+    found = tables.get(state.Order, index)
+    assert found is not None, "it has just been found, and a placed one stays"
+    return found
+
+
+def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
+    """Return the orders that wait for the inventory's decision, oldest first."""
+    undecided = tables.select(state.Order, "placed_at IS NULL ORDER BY log_index")
+    return tuple([begun(order) for order in undecided])
+
+
+def returning(tables: Tables, now: int) -> tuple[ReturnBegun, ...]:
+    """Return the orders whose stock is to go back by now, some at a time.
+
+    Those that were not paid are to be cancelled first.
+    """
+    ended = tables.select(
+        state.Hold,
+        "ends_at <= ? ORDER BY ends_at, log_index LIMIT ?",
+        now,
+        RETURNS_AT_ONCE_MAX,
+    )
+    found = [_at(tables, hold.log_index) for hold in ended]
+    return tuple([ReturnBegun(order.order_id, order.log_index) for order in found])
+
+
+def next_hold_end(tables: Tables) -> int:
+    """Return the log time from which on some order is :func:`returning`, if ever."""
+    first = tables.select(state.Hold, "TRUE ORDER BY ends_at LIMIT 1")
+    return first[0].ends_at if first else INDEX_MAX
+
+
+def unpaid(tables: Tables, username: str) -> Counter[str]:
+    """Return how much of each item is held for somebody who has not paid yet."""
+    held: Counter[str] = Counter()
+    condition = "username = ? AND status = 'unpaid'"
+    for order in tables.select(state.Order, condition, username):
+        for line in order.lines:
+            held[line.item] += line.quantity
+    return held
+
+
+def finished_index(tables: Tables) -> int:
+    """Return an index such that every order at or below it is decided, and for good."""
+    tables.cursor.execute("SELECT MIN(log_index) FROM orders WHERE placed_at IS NULL")
+    oldest = tables.cursor.fetchone()[0]
+    if oldest is not None:
+        return int(oldest) - 1
+    last = tables.get(state.LastOrder, 1)
+    assert last is not None, "it is there from the start"
+    return last.log_index
+
+
+def by_id(tables: Tables, order: str) -> state.Order | None:
+    """Return the order of that id, whose ever it is."""
+    index = index_in(order)
+    found = None if index is None else tables.get(state.Order, index)
+    return found if found is not None and found.order_id == order else None
+
+
+def shown(
+    tables: Tables, order: state.Order, through: int | None = None
+) -> results.Order:
+    """Return the order as people see it.
+
+    :param through: the last event of it that is told of.
+    """
+    lines = [ShownLine(ln.item, ln.name, ln.quantity, ln.price) for ln in order.lines]
+    changes = order_events.changes(tables, order, through)
+    status = order.status or ("pending" if order.placed_at is None else "placed")
+    pay_by = None
+    if status == "unpaid":
+        hold = tables.get(state.Hold, order.log_index)
+        # An event may tell of a time when it still could be paid.
+        if hold is not None and hold.ends_at:
+            pay_by = group.date(tables, hold.ends_at)
+    return results.Order(
+        order.order_id,
+        status,
+        tuple(lines),
+        order.total,
+        order.placed_at,
+        order.cart_version,
+        order.number,
+        order.username,
+        contacts.read(order.contact),
+        order.delivery or "open",
+        tuple(changes),
+        order.tracking,
+        order.shipping,
+        order.tax,
+        pay_by,
+        order_events.payment(tables, order, changes),
+        *currency.of_order(tables, order),
+        order.access_key,
+    )
+
+
+def then(tables: Tables, event: state.OrderEvent) -> results.Order:
+    """Return the order of an event as it was then; its contact is today's."""
+    order = replace(
+        _at(tables, event.order_index),
+        status=event.status,
+        delivery=event.delivery,
+        tracking=event.tracking,
+    )
+    return shown(tables, order, event.number)
+
+
+def events(tables: Tables, after: int, through: int) -> Iterator[results.Order]:
+    """Give the orders of some events, each as it was then."""
+    # All at once: where a database has them, each search takes its time.
+    tables.select(
+        state.Order,
+        "log_index IN"
+        " (SELECT order_index FROM order_events WHERE number > ? AND number <= ?)",
+        after,
+        through,
+    )
+    for event in order_events.between(tables, after, through):
+        yield then(tables, event)
+
+
+def begun(order: state.Order) -> CheckoutBegun:
+    """Return the pending order as the checkout's coordinator wants it."""
+    assert order.placed_at is None
+    lines = tuple([TakeLine(line.item, line.quantity) for line in order.lines])
+    return CheckoutBegun(order.order_id, order.log_index, lines, order.expected_total)
+
+
+def standing(tables: Tables, order: state.Order) -> Standing:
+    """Return the order, or what the inventory has to see to first."""
+    if order.placed_at is None:
+        return begun(order)
+    if order.status == "cancelled" and tables.get(state.Hold, order.log_index):
+        return ReturnBegun(order.order_id, order.log_index)
+    return shown(tables, order)
+
+
+# --- Writes --------------------------------------------------------------------------
+
+
+def begin(
+    tables: Tables, index: int, group_id: str, cart: state.Cart, command: BeginCheckout
+) -> state.Order:
+    """Copy the lines of a cart, which has some, into a new pending order."""
+    assert cart.lines, "an empty cart has been refused"
+    order = state.Order(
+        index,
+        f"{group_id}-{index}",
+        cart.username,
+        command.key,
+        command.expected_total,
+        cart_version=command.cart_version,
+        contact=command.contact,
+        found_by=command.found_by,
+        access_key=command.access_key,
+        currency=command.currency,
+        decimals=command.decimals,
+        lines=tuple(
+            [
+                state.OrderLine(line.added_index, line.item, line.quantity)
+                for line in cart.lines
+            ]
+        ),
+    )
+    tables.add(order)
+    last = tables.get(state.LastOrder, 1)
+    assert last is not None, "it is there from the start"
+    tables.put(replace(last, log_index=index))
+    return order
+
+
+def place(
+    tables: Tables, now: int, order: state.Order, taken: Taken, payment_seconds: int
+) -> results.Order:
+    """Give a pending order the names, prices and total at which it was taken.
+
+    :param payment_seconds: for so long its stock is held until it is paid, if it is to
+        be.
+    """
+    assert order.placed_at is None
+    assert [(line.item, line.quantity) for line in order.lines] == [
+        (line.item, line.quantity) for line in taken.lines
+    ], "what was taken is what was ordered (S8)"
+    placed = replace(
+        order,
+        total=taken.total,
+        placed_at=taken.taken_at,
+        number=taken.number,
+        shipping=taken.shipping,
+        tax=taken.tax,
+        status="unpaid" if payment_seconds else None,
+        lines=tuple(
+            [
+                replace(line, name=priced.name, price=priced.price)
+                for line, priced in zip(order.lines, taken.lines, strict=True)
+            ]
+        ),
+    )
+    if payment_seconds:
+        tables.add(state.Hold(order.log_index, now + payment_seconds))
+    if group.version(tables) >= versions.HANDLED:
+        order_events.record(tables, now, placed, placed.status or "placed")
+    else:
+        tables.put(placed)
+    return shown(tables, placed)
+
+
+def index_in(order: str) -> int | None:
+    """Return the log index that an order's id ends with, if it looks like one."""
+    digits = order.rpartition("-")[2]
+    if not (digits.isascii() and digits.isdecimal() and len(digits) <= 18):
+        return None
+    return int(digits)

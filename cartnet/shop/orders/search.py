@@ -1,0 +1,150 @@
+"""Searches among a shard's orders, newest first, for those who run the shop."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import msgspec
+
+from cartnet.replication.objects import group
+from cartnet.shop.machines import state
+from cartnet.shop.machines.results import Order, Orders
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.contacts import folded
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+
+
+class Wanted(msgspec.Struct, frozen=True):
+    """Which orders; what is null does not matter.
+
+    :ivar text: a number, an id, a tracking number or a payment's reference; or part of
+        a username or of a contact.
+    :ivar since: placed at that instant or later, and before ``until``.
+    :ivar refund: only those that have to be paid back.
+    :ivar before: only those behind the order that this says, in the order of all
+        shards.
+    """
+
+    status: str | None = None
+    delivery: str | None = None
+    user: str | None = None
+    text: str | None = None
+    since: int | None = None
+    until: int | None = None
+    refund: bool = False
+    limit: int = 100
+    before: str | None = None
+
+
+_MARK: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
+
+
+class Mark(NamedTuple):
+    """An order's place among those of all shards: later ones are greater."""
+
+    placed_at: int
+    group_id: str
+    log_index: int
+
+    @classmethod
+    def of(cls, order: Order) -> Mark:
+        return cls.read(f"{order.placed_at or 0}-{order.id}")
+
+    @classmethod
+    def read(cls, text: str) -> Mark:
+        """:raises ValueError: it is none."""
+        if not _MARK.fullmatch(text):
+            raise ValueError(text)
+        placed_at, group_id, index = text.split("-")
+        return cls(int(placed_at), group_id, int(index))
+
+    def __str__(self) -> str:
+        return "-".join(map(str, self))
+
+
+def find(tables: Tables, wanted: Wanted) -> Orders:
+    """Return the newest of the wanted orders, as many as fit a line.
+
+    :raises ValueError: ``before`` is no order's mark.
+    """
+    conditions, values = _conditions(wanted)
+    if wanted.before is not None:
+        mark = Mark.read(wanted.before)
+        own = group.group_id(tables) or ""
+        # Of one second the groups come one after the other.
+        below = mark.log_index if own == mark.group_id else 0
+        if own < mark.group_id:
+            below = orders.INDEX_MAX
+        conditions.append(
+            "(COALESCE(placed_at, 0) < ? OR COALESCE(placed_at, 0) = ?"
+            " AND log_index < ?)"
+        )
+        values += [mark.placed_at, mark.placed_at, below]
+        if wanted.status != "pending":
+            # The same once more, as an index on time can use it: a late page costs no
+            # more than the first.
+            conditions.append("placed_at <= ?")
+            values.append(mark.placed_at)
+    found = tables.select(
+        state.Order,
+        f"{' AND '.join(conditions)} ORDER BY placed_at DESC, log_index DESC LIMIT ?",
+        *values,
+        wanted.limit + 1,
+    )
+    page = orders.fitting(
+        orders.shown(tables, order) for order in found[: wanted.limit]
+    )
+    return Orders(
+        tuple(page), str(Mark.of(page[-1])) if len(page) < len(found) else None
+    )
+
+
+def _conditions(wanted: Wanted) -> tuple[list[str], list[Any]]:
+    conditions = ["placed_at IS NOT NULL"]
+    values: list[Any] = []
+    match wanted.status:
+        case "pending":
+            conditions = ["placed_at IS NULL"]
+        case "placed":
+            conditions.append("status IS NULL")
+        case str(status):
+            conditions.append("status = ?")
+            values.append(status)
+    match wanted.delivery:
+        case "open":
+            conditions.append("delivery IS NULL")
+        case str(delivery):
+            conditions.append("delivery = ?")
+            values.append(delivery)
+    if wanted.user is not None:
+        conditions.append("username = ?")
+        values.append(wanted.user)
+    if wanted.since is not None:
+        conditions.append("placed_at >= ?")
+        values.append(wanted.since)
+    if wanted.until is not None:
+        conditions.append("placed_at < ?")
+        values.append(wanted.until)
+    if wanted.status == "unpaid":
+        # These are few, and known: no need to look at all orders.
+        conditions.append("log_index IN (SELECT log_index FROM holds)")
+    if wanted.refund:
+        conditions.append("log_index IN (SELECT log_index FROM payments WHERE due = 1)")
+    if wanted.text is not None:
+        typed = wanted.text.strip()
+        text = folded(typed)
+        number = text.removeprefix("#")
+        part = "%" + "".join(f"~{c}" if c in "~%_" else c for c in text) + "%"
+        conditions.append(
+            "(number = ? OR order_id = ? OR username LIKE ? ESCAPE '~'"
+            " OR found_by LIKE ? ESCAPE '~' OR LOWER(tracking) = LOWER(?)"
+            " OR log_index IN (SELECT log_index FROM payments"
+            " WHERE LOWER(reference) = LOWER(?)))"
+        )
+        known = number.isascii() and number.isdecimal() and len(number) < 18
+        values += [int(number) if known else None, text, part, part]
+        values += [typed, typed]
+    return conditions, values

@@ -1,0 +1,52 @@
+"""The parts of an order that each audience may see.
+
+Every answer passes through one of these functions. Only the mail sender reads whole
+orders.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.shop.accounts.deletion import GUEST
+
+if TYPE_CHECKING:
+    from cartnet.shop.machines.results import Order
+
+
+def for_customer(order: Order) -> Order:
+    """Remove the staff's internal notes."""
+    if not order.changes:
+        return order
+    changes = [replace(change, internal_note=None) for change in order.changes]
+    return replace(order, changes=tuple(changes))
+
+
+def for_staff(order: Order) -> Order:
+    """Remove the private link, which would outlast the rights of whoever read it."""
+    return replace(order, access_key=None)
+
+
+def for_payments(order: Order) -> Order:
+    """Remove from the staff's view whatever identifies the customer, and free text.
+
+    Payment references stay, because the payment provider chose them.
+    """
+    changes = [
+        replace(
+            change,
+            by=GUEST if change.by == order.user else change.by,
+            note=change.note if change.what in ("paid", "settled") else None,
+            internal_note=None,
+        )
+        for change in order.changes or ()
+    ]
+    return replace(
+        order,
+        user=None,
+        contact=None,
+        tracking=None,
+        changes=tuple(changes),
+    )

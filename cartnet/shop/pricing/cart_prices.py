@@ -1,0 +1,54 @@
+"""A shard's cart, with the names and prices of a balancer's catalogue."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.shop.api import capabilities
+from cartnet.shop.api.responses import PricedCart, PricedLine
+from cartnet.shop.checkout.allocation import shipping_of
+from cartnet.shop.machines.results import Cart
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.config.shop import Terms
+    from cartnet.shop.machines.results import Item
+
+
+class _Answered(Cart, frozen=True):
+    stale: bool = False
+
+
+_CART = msgspec.json.Decoder(_Answered)
+
+
+def priced(
+    answer: msgspec.Raw, catalogue: Mapping[str, Item], terms: Terms, version: int
+) -> PricedCart:
+    """Put names, prices and the total that a checkout comes to into a shard's cart.
+
+    :param version: that all speak to whom the cart's user may send the next call.
+    """
+    cart = _CART.decode(answer)
+    lines = []
+    total = 0
+    for line in cart.items:
+        item = catalogue.get(line.item)
+        if item is None or item.hidden:
+            lines.append(PricedLine(line.item, None, line.quantity, None))
+        else:
+            lines.append(PricedLine(line.item, item.name, line.quantity, item.price))
+            total += line.quantity * item.price
+    shipping = None
+    if lines:
+        shipping = shipping_of(total, terms.shipping, terms.shipping_free_from)
+        total += shipping or 0
+    takes, offered = cart.checkout_takes, capabilities.of_checkout(version)
+    if takes != offered:
+        takes = tuple([name for name in takes if name in offered])
+    return PricedCart(
+        cart.version, lines, total, cart.pending, cart.stale, takes, shipping
+    )

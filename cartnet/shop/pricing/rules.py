@@ -1,0 +1,44 @@
+"""The currency that a group has recorded.
+
+The configuration sets the currency, and the owner may change it. The inventory records
+it to notice a change. A shard records it for its orders from before version 7.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.shop.machines.state import RecordedCurrency
+from cartnet.shop.pricing.currencies import Currency
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.machines.commands import RecordCurrency
+    from cartnet.shop.machines.state import Order
+
+
+def record(tables: Tables, command: RecordCurrency) -> None:
+    """Record a currency as the latest one."""
+    code, decimals = command.code, command.decimals
+    known = tables.get(RecordedCurrency, 1)
+    if known is None:
+        known = RecordedCurrency(1, code, decimals, code, decimals)
+    elif known.first_code is None and known.first_decimals == decimals:
+        known = replace(known, first_code=code)
+    tables.put(replace(known, code=code, decimals=decimals))
+
+
+def latest(tables: Tables) -> Currency | None:
+    """Return the currency that was recorded last, if any was."""
+    known = tables.get(RecordedCurrency, 1)
+    return None if known is None else Currency(known.code, known.decimals)
+
+
+def of_order(tables: Tables, order: Order) -> tuple[str | None, int | None]:
+    """Return the code and decimals of an order's amounts, as far as they are known."""
+    known = None if order.currency else tables.get(RecordedCurrency, 1)
+    if known is not None and order.decimals in (None, known.first_decimals):
+        return known.first_code, known.first_decimals
+    return order.currency, order.decimals

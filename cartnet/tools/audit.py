@@ -1,0 +1,39 @@
+"""A line in this host's audit log for a tool that reads or replaces a whole shop."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import time  # noqa: TID251 (nobody is outside of this)
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+from cartnet.base.logs.audit import Act
+from cartnet.base.logs.files import audit
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+    from pathlib import Path
+
+
+@contextmanager
+def audited(
+    logs: Path, warn: Callable[[str], object], what: str, **args: object
+) -> Iterator[None]:
+    """Note how it has ended; a log that cannot be written keeps nobody from it."""
+    outcome = "failed"
+    try:
+        yield
+        outcome = "ok"
+    finally:
+        try:
+            audit(logs, Act(f"({_user()})", None, what, outcome, args), time.time())
+        except OSError as error:
+            warn(f"no line in the audit log in {logs}: {error.strerror or error}")
+
+
+def _user() -> str:
+    try:
+        return pwd.getpwuid(os.getuid()).pw_name
+    except KeyError:  # As in containers.
+        return f"uid {os.getuid()}"

@@ -1,0 +1,288 @@
+"""``cartnet backup``: the tables of all groups, while customers shop.
+
+Each group is copied as it is at a moment of its own: the shards first, then the
+inventory, which may know more of orders than they did, and the directory last. What
+they disagree about is settled when the backup is restored, as after a crash.
+"""
+
+from __future__ import annotations
+
+from contextlib import closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from twisted.internet.defer import Deferred, DeferredList
+from twisted.internet.task import deferLater
+
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.ops.backups.format import Rows
+from cartnet.ops.errors import ToolError
+from cartnet.ops.replica_files import present
+from cartnet.replication.client.discovery import Finding
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.replica.backup_source import Copy, Taken
+from cartnet.replication.storage import owner
+from cartnet.server import command_reactor
+from cartnet.server.roles import group_clients
+from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
+from cartnet.tools.backup import file_reader
+from cartnet.tools.backup.archive import Writer, written
+from cartnet.verification.offline.report import count
+from cartnet.web.files.pictures import NAME
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from typing import Any
+
+    from cartnet.base.environment import Seams
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.group import GroupClient
+    from cartnet.replication.cluster.topology import Group, Topology
+    from cartnet.replication.objects.layout import Row, Table
+    from cartnet.verification.offline.report import Progress
+
+LOOK_SECONDS: Final = 0.1
+"""Between two looks at whether a copy is made."""
+
+TRYING_SECONDS_MAX: Final = 60.0
+"""For so long a group is tried that does not go on."""
+
+ROWS_AT_ONCE: Final = 5_000
+
+_COPY = msgspec.json.Decoder(Copy)
+
+
+class _Part(msgspec.Struct):
+    rows: Rows
+
+
+_PART = msgspec.json.Decoder(_Part)
+
+
+def run(
+    configuration: Configuration,
+    path: Path,
+    progress: Progress,
+    warn: Progress,
+    *,
+    credentials: bool,
+    files: bool = False,
+) -> str:
+    """Write a backup of a shop; say how much it has.
+
+    :param warn: is told of a group that has to be waited for, and of orders that
+        belong to no shard.
+    :param files: read the data folder, and ask no replica.
+    :param credentials: keep passwords' hashes and programs' tokens.
+    :raises ToolError: there is none.
+    """
+    topology = configuration.topology
+    if configuration.engine is None:
+        _require_configured(shards_with_files(configuration.data), configuration)
+    with written(path) as archive:
+        writer = Writer(archive, credentials=credentials)
+        if files:
+            made_at = _copy_files(configuration, writer, progress)
+        elif configuration.engine is not None:
+            made_at = _copy_database(configuration.engine, configuration, writer)
+        else:
+            made_at = command_reactor.run(
+                lambda reactor: _copy_cluster(
+                    reactor, configuration, writer, progress, warn
+                )
+            )
+        _require_configured(writer.coverage.home_shards, configuration)
+        for warning in writer.coverage.check():
+            warn(warning)
+        for picture in _pictures(configuration.picture_folder):
+            writer.write_picture(picture)
+        contents = writer.finish(topology.cluster, made_at)
+    rows = sum(each.rows for each in contents.groups)
+    return (
+        f"{count(len(contents.groups), 'group')}, {count(rows, 'row')},"
+        f" {count(len(contents.pictures), 'uploaded picture')}"
+    )
+
+
+def _require_configured(shards: set[str], configuration: Configuration) -> None:
+    """:raises ToolError: the configuration lacks one of these shards."""
+    missing = shards - {shard.name for shard in configuration.topology.shards}
+    if missing:
+        raise ToolError(
+            f"{describe_missing(missing, configuration.source)}, so a backup would be"
+            " incomplete"
+        )
+
+
+def _pictures(folder: Path) -> list[Path]:
+    """Return the pictures that there are on this host."""
+    if not folder.is_dir():
+        return []
+    return sorted(path for path in folder.iterdir() if NAME.fullmatch(path.name))
+
+
+def in_order(topology: Topology) -> tuple[Group, ...]:
+    """Return the groups in the order in which they are copied."""
+    return (*topology.shards, topology.inventory, topology.balancers)
+
+
+# --- Replicas ------------------------------------------------------------------------
+
+
+async def _copy_cluster(
+    reactor: Any,
+    configuration: Configuration,
+    writer: Writer,
+    progress: Progress,
+    warn: Progress,
+) -> int:
+    book = Book(configuration.topology)
+    seams = command_reactor.seams_among(configuration, reactor, book)
+    clients = group_clients(configuration, seams, "backup", book=book)
+    finding = Finding(book, clients, seams.clock)
+    finding.start()
+    try:
+        if not await _anybody_answers(clients.values()):
+            raise ToolError(
+                f"no replica of {configuration.source} answers: is the cluster running,"
+                " with this secret? --data DIR backs up the files of a stopped one"
+            )
+        for group in in_order(configuration.topology):
+            await _copy_group(seams, clients[group.name], group, writer, progress, warn)
+        known = (book.seats(group.name) for group in configuration.topology.groups)
+        writer.epoch = max((seats.epoch for seats in known if seats), default=0)
+    finally:
+        finding.stop()
+        for client in clients.values():
+            client.stop()
+    return int(seams.wall())
+
+
+async def _anybody_answers(clients: Iterable[GroupClient]) -> bool:
+    asked = [
+        Deferred.fromCoroutine(client.call_member(name, "heartbeat"))
+        for client in clients
+        for name in client.group.names
+    ]
+    first = await DeferredList(asked, fireOnOneCallback=True, consumeErrors=True)
+    return isinstance(first, tuple)  # Else it is the list of all failures.
+
+
+async def _copy_group(
+    seams: Seams,
+    client: GroupClient,
+    group: Group,
+    writer: Writer,
+    progress: Progress,
+    warn: Progress,
+) -> None:
+    """Have the group's leader copy its tables; where it is followed by another, that
+    one begins anew."""
+    copy = seams.token_bytes(32).hex()
+    until = seams.clock.seconds() + TRYING_SECONDS_MAX
+    warned = False
+    while True:
+        progress(f"copying {group.name}")
+        try:
+            taken = await _take(seams, client, copy)
+            writer.begin()
+            for part in range(taken.parts):
+                progress(f"copying {group.name}, {part + 1} of {taken.parts}")
+                asked = {"copy": copy, "part": part}
+                answer = await client.call("read_copy", asked, resend=True)
+                writer.write(_PART.decode(answer).rows, group.kind)
+                until = seams.clock.seconds() + TRYING_SECONDS_MAX
+        except Refused as refused:
+            if refused.code == "bad_request":
+                raise ToolError(
+                    f"{group.name} is of an older release, which makes no backups"
+                ) from None
+            if seams.clock.seconds() > until:
+                raise ToolError(
+                    f"{group.name} cannot be copied: {refused.message}"
+                ) from None
+            if not warned:
+                warned = True
+                warn(
+                    f"waiting for {group.name}, {TRYING_SECONDS_MAX:.0f} s at most:"
+                    f" {refused.message}"
+                )
+            await deferLater(seams.clock, LOOK_SECONDS)
+            continue
+        writer.end(group, taken.index, taken.version, taken.digest)
+        return
+
+
+async def _take(seams: Seams, client: GroupClient, copy: str) -> Taken:
+    while True:
+        answer = await client.call("take_copy", {"copy": copy}, resend=True)
+        taken = _COPY.decode(answer).taken
+        if taken is not None:
+            return taken
+        await deferLater(seams.clock, LOOK_SECONDS)
+
+
+# --- A database, or files ------------------------------------------------------------
+
+
+def _copy_database(target: str, configuration: Configuration, writer: Writer) -> int:
+    """Read all groups in one transaction, which sees one moment."""
+    # What it needs is there where a database is.
+    from cartnet.tools.backup.copy import shop_in
+
+    topology = configuration.topology
+    with shop_in(target, topology) as database:
+        _require_configured(database.shards(), configuration)
+        for group in in_order(topology):
+            _write(database.group(group.name), group, writer)
+        return database.now()
+
+
+def _copy_files(
+    configuration: Configuration, writer: Writer, progress: Progress
+) -> int:
+    """Read a majority of each group's files; they are as old as their last command."""
+    found, times = present(configuration), set()
+    for group in in_order(configuration.topology):
+        with TemporaryDirectory(prefix="cartnet-backup-") as folder:
+            path, index = file_reader.read(
+                configuration, group, found, Path(folder), progress
+            )
+            with file_reader.tables_in(path, group, index) as tables:
+                _write(tables, group, writer)
+                writer.epoch = max(writer.epoch, owner.epoch(owner.read(tables.cursor)))
+                times |= tables.column("SELECT log_time - ahead FROM machine")
+    return max(times)
+
+
+def _write(tables: Any, group: Group, writer: Writer) -> None:
+    for table in tables_of(group):
+        for some in _some_at_once(tables, table):
+            writer.write([(table.name, some)], group.kind)
+    writer.end(group, tables.index, versions.NEWEST)
+
+
+def tables_of(group: Group) -> Iterator[Table]:
+    """Give the definitions of a group's tables."""
+    for kind in machine_for(group.kind).kinds:
+        layout = LAYOUTS[kind]
+        yield layout.table
+        if layout.lines is not None:
+            yield layout.lines
+
+
+def _some_at_once(tables: Any, table: Table) -> Iterator[list[list[Any]]]:
+    some: list[list[Any]] = []
+    with closing(tables.read(table)) as rows:
+        row: Row
+        for row in rows:
+            some.append(list(row))
+            if len(some) == ROWS_AT_ONCE:
+                yield some
+                some = []
+    yield some

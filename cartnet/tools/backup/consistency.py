@@ -1,0 +1,48 @@
+"""Whether copies of all groups are a shop, and how much of one."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.ops.errors import ToolError
+from cartnet.replication.objects import group as groups
+from cartnet.verification.offline.report import Chapter, count
+from cartnet.verification.offline.shop import Settled
+from cartnet.verification.offline.shop import check_stock as check_books
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.tools.backup.group_copy import GroupCopy
+
+
+def check_groups(copies: Mapping[str, GroupCopy], topology: Topology) -> None:
+    """:raises ToolError: one is not there, or has nothing yet."""
+    for copy in copies.values():
+        if groups.group_id(copy.objects) is None:
+            raise ToolError(f"{copy.group.name} has never served: it holds no shop")
+    directory = copies[topology.balancers.name].cursor
+    directory.execute("SELECT DISTINCT shard FROM homes ORDER BY shard")
+    lacking = [shard for (shard,) in directory.fetchall() if shard not in copies]
+    if lacking:
+        raise ToolError(
+            f"users live on {', '.join(lacking)}, which the configuration does not name"
+        )
+
+
+def check_stock(stock: GroupCopy) -> None:
+    books = Chapter()
+    check_books(Settled(stock.group.name, stock.cursor, stock.index, True), books)
+    if books.wrong:
+        raise ToolError("\n".join(["stock is not conserved (S7):", *books.wrong]))
+
+
+def summary(copies: Mapping[str, GroupCopy], topology: Topology) -> str:
+    shards = [copies[shard.name] for shard in topology.shards]
+    items = copies[topology.inventory.name].count("items", "removed = 0")
+    return (
+        f"{count(sum(shard.count('accounts') for shard in shards), 'user')},"
+        f" {count(items, 'item')},"
+        f" {count(sum(shard.count('orders') for shard in shards), 'order')}"
+    )

@@ -1,0 +1,263 @@
+"""``cartnet copy``: a whole shop from the replicas' files into a database, or back.
+
+What is sent is as it is to arrive: orders and clocks are settled before, in copies of
+the files. So each table can be held against what was sent.
+"""
+
+from __future__ import annotations
+
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory, gettempdir
+from typing import TYPE_CHECKING, Final, Protocol
+
+from cartnet.base.limits import AHEAD_SECONDS_MIN
+from cartnet.ops.errors import ToolError
+from cartnet.ops.replica_files import present
+from cartnet.postgres import bulk
+from cartnet.replication.objects import group as groups
+from cartnet.replication.storage import digest
+from cartnet.replication.storage.lock import Held, kept_still
+from cartnet.shop.machines.state import OrderCounts
+from cartnet.tools.backup import file_reader, file_writer
+from cartnet.tools.backup.consistency import check_groups, check_stock, summary
+from cartnet.tools.backup.group_copy import GroupCopy
+from cartnet.tools.backup.pending_orders import count_on, settle
+from cartnet.verification.offline.report import count
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Generator, Iterable, Iterator
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.replication.objects.layout import Row, Table
+    from cartnet.verification.offline.report import Progress
+
+ROWS_BETWEEN_TELLING: Final = 50_000
+
+_GOES_ON: Final = (
+    "\nThe shop goes on where it was: what is done there from now on is not copied."
+)
+
+
+def into_database(configuration: Configuration, target: str, progress: Progress) -> str:
+    """Copy what the files hold into an empty database; say how much that was.
+
+    All becomes visible at once, in the end. Shards are looked at first, the directory
+    last: what a running cluster does meanwhile is known to those looked at later.
+
+    :raises ToolError: nothing was changed.
+    """
+    topology = _of_replicas(configuration)
+    with _database(target, writes=True) as database:
+        _refuse_shop(database, topology)
+    found = present(configuration)
+    with (
+        file_writer.writing_to(gettempdir()),
+        TemporaryDirectory(prefix="cartnet-copy-") as folder,
+        ExitStack() as stack,
+    ):
+        copies: dict[str, GroupCopy] = {}
+        for group in (*topology.shards, topology.inventory, topology.balancers):
+            path, index = file_reader.read(
+                configuration, group, found, Path(folder), progress
+            )
+            copies[group.name] = stack.enter_context(
+                file_reader.tables_in(path, group, index)
+            )
+        check_groups(copies, topology)
+        progress("settling orders")
+        shards = [copies[shard.name] for shard in topology.shards]
+        settle(shards, copies[topology.inventory.name], configuration.shop.terms)
+        check_stock(copies[topology.inventory.name])
+        send(copies, topology, target, progress)
+        return summary(copies, topology) + (_GOES_ON if _runs(found.values()) else "")
+
+
+def send(
+    copies: dict[str, GroupCopy], topology: Topology, target: str, progress: Progress
+) -> None:
+    """Put groups whose orders are settled into an empty database."""
+    with _database(target, writes=True) as database:
+        _refuse_shop(database, topology)
+        database.create(topology)
+        now = database.now()
+        for name, copy in copies.items():
+            _note_clock(copy, now)
+            tables = database.group(name)
+            _transfer(copy, copy, tables, progress)
+            tables.go_on_behind(copy.index)
+        counts = copies[topology.inventory.name].objects.get(OrderCounts, 1)
+        if counts is not None:
+            database.group(topology.inventory.name).number_behind(counts.numbers)
+
+
+def into_files(
+    configuration: Configuration,
+    source: str,
+    progress: Progress,
+    token_bytes: Callable[[int], bytes],
+) -> str:
+    """Make the files of all replicas from a database; say how much they hold.
+
+    :param token_bytes: chance, for the files' ids.
+    :raises ToolError: there is no file yet.
+    """
+    topology = _of_replicas(configuration)
+    with shop_in(source, topology):
+        pass
+    with (
+        file_writer.writing_to(configuration.data),
+        file_writer.places(configuration),
+        TemporaryDirectory(prefix="copying-", dir=configuration.data) as folder,
+    ):
+        made = {group: Path(folder) / f"{group.name}.made" for group in topology.groups}
+        with ExitStack() as stack:
+            copies: dict[str, GroupCopy] = {}
+            with shop_in(source, topology) as database:
+                now, goes_on = database.now(), database.in_use()
+                for group, path in made.items():
+                    making = file_writer.making(path, topology.cluster, group)
+                    copy = copies[group.name] = stack.enter_context(making)
+                    tables = database.group(group.name)
+                    copy.index = tables.index
+                    total = _transfer(copy, tables, copy, progress)
+                    digest.replace(copy.objects, digest.in_hex(total))
+                    groups.advance(copy.objects, now)
+            check_groups(copies, topology)
+            shards = [copies[shard.name] for shard in topology.shards]
+            count_on(shards, copies[topology.inventory.name])
+            check_stock(copies[topology.inventory.name])
+            done = summary(copies, topology) + (_GOES_ON if goes_on else "")
+        epoch = file_writer.new_epoch(configuration.data, 0, now, token_bytes)
+        file_writer.put_in_place(
+            made, Path(folder), configuration, epoch, token_bytes, progress
+        )
+        return done
+
+
+# --- What is there -------------------------------------------------------------------
+
+
+@contextmanager
+def shop_in(source: str, topology: Topology) -> Iterator[bulk.Database]:
+    """Read a shop's database, in one transaction.
+
+    :raises ToolError: it has none.
+    """
+    with _database(source, writes=False) as database:
+        _require_shop(database, topology)
+        yield database
+
+
+def _of_replicas(configuration: Configuration) -> Topology:
+    if configuration.engine is not None:
+        raise ToolError(
+            f"{configuration.source}: [cluster] engine has a database in place of"
+            " replicas: tell a configuration that names these with --config"
+        )
+    return configuration.topology
+
+
+@contextmanager
+def _database(target: str, *, writes: bool) -> Iterator[bulk.Database]:
+    try:
+        with bulk.opened(target, writes=writes) as database:
+            yield database
+    except bulk.Unusable as error:
+        raise ToolError(str(error)) from None
+
+
+def _runs(files: Iterable[Path]) -> bool:
+    """Whether a replica has one of the files in hand."""
+    for path in files:
+        try:
+            with kept_still(path.with_name(f"{path.name}.lock")):
+                pass
+        except Held:
+            return True
+    return False
+
+
+def _refuse_shop(database: bulk.Database, topology: Topology) -> None:
+    schemas = database.groups()
+    there = [each.name for each in topology.groups if each.name in schemas]
+    if there:
+        raise ToolError(
+            "the database has a shop already, and nothing is overwritten: name an empty"
+            f" one, or drop its schemas {', '.join(there)}"
+        )
+
+
+def _require_shop(database: bulk.Database, topology: Topology) -> None:
+    schemas = database.groups()
+    missing = [each.name for each in topology.groups if each.name not in schemas]
+    if missing:
+        raise ToolError(
+            f"the database has no {' and no '.join(missing)}: is it the shop's, and are"
+            " the groups of the configuration those of the shop?"
+        )
+
+
+# --- On the way ----------------------------------------------------------------------
+
+
+class Rows(Protocol):
+    """One group's tables, wherever they are."""
+
+    def read(self, table: Table) -> Generator[Row]: ...
+
+    def write(self, table: Table, rows: Iterable[Row]) -> None: ...
+
+
+@dataclass
+class Tally:
+    """So many rows, and what tells them from others: the sum of their hashes."""
+
+    rows: int = 0
+    total: int = 0
+
+    def counting(
+        self, table: Table, rows: Iterable[Row], tell: Callable[[int], None]
+    ) -> Iterator[Row]:
+        for row in rows:
+            self.rows += 1
+            self.total += table.hash(row)
+            if self.rows % ROWS_BETWEEN_TELLING == 0:
+                tell(self.rows)
+            yield row
+
+
+def _transfer(copy: GroupCopy, source: Rows, target: Rows, progress: Progress) -> int:
+    """Copy a group's tables and read them back; return the sum of all rows' hashes."""
+    total = 0
+    for table in copy.tables:
+        name = f"{copy.group.name}: {table.name}"
+        progress(name)
+        sent, arrived = Tally(), Tally()
+
+        def tell(rows: int, name: str = name) -> None:
+            progress(f"{name}, {rows:,} rows")
+
+        # Closed here, whatever happens: their connections end before they would.
+        with closing(source.read(table)) as rows:
+            target.write(table, sent.counting(table, rows, tell))
+        with closing(target.read(table)) as rows:
+            for _ in arrived.counting(table, rows, tell):
+                pass
+        if arrived != sent:
+            raise ToolError(
+                f"{name} has not arrived as it was sent: {count(sent.rows, 'row')} were"
+                f" sent, {arrived.rows:,} are there, and their digests differ"
+            )
+        total += sent.total
+    return total
+
+
+def _note_clock(copy: GroupCopy, now: int) -> None:
+    """Have log time go on by the database's clock, even if it is ahead of that."""
+    _, by = groups.ahead(copy.objects, now)
+    if by > AHEAD_SECONDS_MIN:
+        groups.note_ahead(copy.objects, by)
+        copy.objects.flush()

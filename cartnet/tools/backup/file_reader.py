@@ -1,0 +1,120 @@
+"""A group's tables as its acknowledged commands have left them, from its files.
+
+Replicas may go on writing: of a majority's files, copied one after the other, the best
+log has all that was acknowledged before the first was copied.
+"""
+
+from __future__ import annotations
+
+import importlib
+from contextlib import closing, contextmanager
+from typing import TYPE_CHECKING
+
+from cartnet.base import versions
+from cartnet.ops.errors import ToolError
+from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.quorum import majority
+from cartnet.replication.storage import apply, digest
+from cartnet.replication.storage.database import library
+from cartnet.tools.backup.group_copy import GroupCopy
+from cartnet.tools.databases import connected
+from cartnet.verification.offline.digests import settled
+from cartnet.verification.offline.files import counted, current, opened, voters
+from cartnet.verification.offline.report import Chapter
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+    from pathlib import Path
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.cluster.topology import Group
+    from cartnet.verification.offline.files import ReplicaFile
+    from cartnet.verification.offline.report import Progress
+
+
+def read(
+    configuration: Configuration,
+    group: Group,
+    found: Mapping[str, Path],
+    folder: Path,
+    progress: Progress,
+) -> tuple[Path, int]:
+    """Copy a group's files; give the copy whose tables are the group's, and at which
+    index.
+
+    :param found: the files that there are, by replica.
+    :param folder: where the copies go; only that one is left.
+    :raises ToolError: there are too few, or they are damaged.
+    """
+    chapter = Chapter()
+    copies = {name: folder / f"{name}.db" for name in group.names if name in found}
+    for name, copy in copies.items():
+        progress(f"copying {name}")
+        _copy(found[name], copy)
+    with opened(configuration, copies, chapter) as (every, _):
+        files = current(every, chapter)
+        counting, size = counted(files), len(voters(files) if files else group.names)
+        if len(counting) < majority(size):
+            raise ToolError(
+                f"{group.name}: {len(counting)} of {size} files are in"
+                f" {configuration.data}, and a majority is needed: collect them in one"
+                " folder, and tell it with --data" + _listed(chapter)
+            )
+        progress(f"applying the log of {group.name}")
+        _look(counting, chapter)
+        state, index = settled(counting, chapter)
+        if not state.sound or index < max((f.last[1], f.last[0]) for f in counting)[1]:
+            raise ToolError(
+                f"{group.name}: what its files hold cannot be put together"
+                + _listed(chapter)
+            )
+    for name, copy in copies.items():
+        if name != state.replica:
+            copy.unlink()
+    return copies[state.replica], index
+
+
+@contextmanager
+def tables_in(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
+    """Open the copy of a file, with tables as this release has them."""
+    dbapi = importlib.import_module(library()[0])
+    with closing(dbapi.connect(path, isolation_level=None)) as connection:
+        cursor = connection.cursor()
+        cursor.execute("BEGIN")
+        copy = GroupCopy(group, cursor, index)
+        apply.upgrade(copy.objects, versions.NEWEST)
+        copy.objects.flush()
+        yield copy
+
+
+def _copy(path: Path, copy: Path) -> None:
+    """Copy what is committed in a file, whoever is writing to it."""
+    dbapi = importlib.import_module(library()[0])
+    try:
+        with (
+            closing(connected(dbapi, path)) as file,
+            closing(dbapi.connect(copy)) as to,
+        ):
+            file.backup(to)
+    except dbapi.Error as error:
+        raise ToolError(f"{path} cannot be copied to {copy.parent}: {error}") from None
+
+
+def _look(files: list[ReplicaFile], chapter: Chapter) -> None:
+    """Hold the newest tables against their digest, or the newest that are sound."""
+    for file in sorted(files, key=lambda each: each.applied_index, reverse=True):
+        file.sound = False
+        with (
+            chapter.reading(f"{file.replica}: its tables"),
+            file.transaction(kept=True),
+        ):
+            create(file.cursor, machine_for(file.group.kind).kinds)
+            digest.open_tables(file.cursor)
+            file.sound = True
+        if file.sound:
+            return
+
+
+def _listed(chapter: Chapter) -> str:
+    return "".join(f"\n{each}" for each in (*chapter.wrong, *chapter.notes))

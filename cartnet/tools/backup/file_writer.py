@@ -1,0 +1,180 @@
+"""Files that replicas start on as a formed group, with tables from elsewhere."""
+
+from __future__ import annotations
+
+import importlib
+import shutil
+from contextlib import ExitStack, closing, contextmanager
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base import versions
+from cartnet.ops.errors import ToolError
+from cartnet.replication.objects import layout
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.messages import HardState
+from cartnet.replication.storage import (
+    apply,
+    claims,
+    digest,
+    incoming_snapshot,
+    join_marker,
+    journal,
+    owner,
+    schema,
+)
+from cartnet.replication.storage.database import library
+from cartnet.replication.storage.folders import sync_folder
+from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
+from cartnet.tools.backup.group_copy import GroupCopy
+from cartnet.verification.offline.files import PARTS
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator, Mapping
+    from pathlib import Path
+
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.cluster.topology import Group
+    from cartnet.verification.offline.report import Progress
+
+FIRST_TERM: Final = 1
+"""In which nobody has led; the first leader has a higher one."""
+
+
+@contextmanager
+def writing_to(folder: Path | str) -> Iterator[None]:
+    """Turn a refusal of the disk, such as a lack of space, into a one-line error.
+
+    :param folder: is named in the message.
+    """
+    dbapi = importlib.import_module(library()[0])
+    try:
+        yield
+    except (OSError, dbapi.OperationalError) as error:
+        why = getattr(error, "strerror", None) or error
+        raise ToolError(
+            f"cannot write to {folder}: {why}; nothing was changed"
+        ) from None
+
+
+def new_epoch(
+    data: Path, known: int, now: int, token_bytes: Callable[[int], bytes]
+) -> int:
+    """Return an epoch that fences all former replicas of a shop.
+
+    It is the time in milliseconds, but exceeds every known epoch in case a clock was
+    wrong. Its last digits are random, so that two restores hardly ever get the same.
+
+    :param data: a folder in which former replicas may have left their marks.
+    :param known: the greatest epoch that the source of the files knows.
+    :param now: in Unix seconds.
+    """
+    former = max(known, join_marker.greatest(data))
+    return max(now * 1000, former + 1) + int.from_bytes(token_bytes(2)) % 1000
+
+
+@contextmanager
+def places(configuration: Configuration) -> Iterator[None]:
+    """Keep the places of all replicas' files, where there must be none.
+
+    :raises ToolError: there is one, or somebody is about to make it.
+    """
+    topology = configuration.topology
+    with ExitStack() as stack:
+        for name in topology.names:
+            path = configuration.data / f"{name}.db"
+            for part in PARTS:
+                if (there := path.with_name(path.name + part)).exists():
+                    raise ToolError(
+                        f"{there} is there already, and nothing is overwritten: tell"
+                        " another folder with --data"
+                    )
+            mine = Owner.of(topology.cluster, topology.group_of(name), name)
+            try:
+                stack.callback(claims.claim(path, mine).release)
+            except StartError as error:
+                raise ToolError(str(error)) from None
+        yield
+
+
+@contextmanager
+def making(
+    path: Path, cluster: str, group: Group, version: int = versions.NEWEST
+) -> Iterator[GroupCopy]:
+    """Make the file of a group's first replica; its tables are filled meanwhile.
+
+    Whoever does so says with the copy's index what the log begins behind.
+
+    :param version: of the rows that the tables are filled with.
+    """
+    dbapi = importlib.import_module(library()[0])
+    with closing(dbapi.connect(path, isolation_level=None)) as connection:
+        cursor = connection.cursor()
+        first = Owner.of(cluster, group, group.name_at(0))
+        cursor.execute("BEGIN")
+        owner.create(cursor, first, bytes)
+        journal.create(cursor)
+        incoming_snapshot.create(cursor)
+        layout.create(cursor, machine_for(group.kind).kinds)
+        digest.open_tables(cursor)
+        copy = GroupCopy(group, cursor, 0)
+        apply.upgrade(copy.objects, version)
+        copy.objects.flush()
+        copy.objects.forget()
+        yield copy
+        copy.objects.flush()
+        digest.save(cursor, copy.objects)
+        journal.replace(cursor, copy.index, FIRST_TERM)
+        state = journal.State(HardState(FIRST_TERM), copy.index, copy.index)
+        journal.save(cursor, state)
+        schema.keep(cursor)
+        cursor.execute("COMMIT")
+
+
+def _multiply(
+    path: Path,
+    group: Group,
+    folder: Path,
+    epoch: int,
+    token_bytes: Callable[[int], bytes],
+) -> None:
+    """Put a copy of a group's file into a folder for each replica, with its own id."""
+    dbapi = importlib.import_module(library()[0])
+    founders = {name: token_bytes(FILE_ID_BYTES).hex() for name in group.names}
+    for name, file_id in founders.items():
+        copy = folder / f"{name}.db"
+        shutil.copyfile(path, copy)
+        copy.chmod(0o600)
+        with closing(dbapi.connect(copy, isolation_level=None)) as connection:
+            cursor = connection.cursor()
+            cursor.execute("BEGIN")
+            owner.save(cursor, "replica", name)
+            owner.save(cursor, "file_id", file_id)
+            owner.save_founders(cursor, founders)
+            owner.save_epoch(cursor, epoch)
+            cursor.execute("COMMIT")  # This syncs the whole file.
+
+
+def put_in_place(
+    made: Mapping[Group, Path],
+    folder: Path,
+    configuration: Configuration,
+    epoch: int,
+    token_bytes: Callable[[int], bytes],
+    progress: Progress,
+) -> None:
+    """Copy each group's file for its replicas, and move the files to where a cluster
+    starts on them. If one cannot be moved, none stays."""
+    for group, path in made.items():
+        progress(f"copying {group.name} for its replicas")
+        _multiply(path, group, folder, epoch, token_bytes)
+        path.unlink()
+    files = [configuration.data / f"{name}.db" for name in configuration.topology.names]
+    with ExitStack() as undo:
+        for file in files:
+            (folder / file.name).rename(file)
+            undo.callback(file.unlink)
+        for file in files:
+            # The members of a former group are no concern of this one.
+            join_marker.mark_of(file).unlink(missing_ok=True)
+        sync_folder(configuration.data)
+        undo.pop_all()

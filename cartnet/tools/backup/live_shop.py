@@ -1,0 +1,59 @@
+"""Keeps ``cartnet restore`` from replacing a running shop by accident.
+
+Restored files fence every replica that they meet, so one restored host would take down
+a healthy cluster.
+"""
+
+from __future__ import annotations
+
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from typing import TYPE_CHECKING, Final
+
+from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.address import split
+from cartnet.replication.raft.quorum import majority
+
+if TYPE_CHECKING:
+    from cartnet.config.configuration import Configuration
+
+CONNECT_SECONDS: Final = 1.0
+CONNECTIONS_MAX: Final = 32
+
+RUNNING: Final = "a shop is running at the configured addresses"
+WARNING: Final = f"""Warning: {RUNNING}. Starting a replica on
+these files replaces that shop with the backup. Stop all its hosts first. To rehearse a
+restore, use other addresses and another secret."""
+
+
+def is_running(configuration: Configuration) -> bool:
+    """Return whether a majority of each group's replicas accept connections."""
+    if configuration.engine is not None:
+        return False
+    groups = configuration.topology.groups
+    addresses = [member.address for group in groups for member in group.members]
+    with ThreadPoolExecutor(CONNECTIONS_MAX) as pool:
+        listens = dict(zip(addresses, pool.map(_listens, addresses), strict=True))
+    return all(
+        sum(listens[member.address] for member in group.members)
+        >= majority(len(group.members))
+        for group in groups
+    )
+
+
+def refuse_if_running(configuration: Configuration) -> None:
+    """:raises ToolError: the shop is running on other hosts."""
+    if is_running(configuration):
+        raise ToolError(
+            f"{RUNNING}, and a restored host would replace it with the backup. A host"
+            " that has lost its disk needs no backup: start it empty. To go back to the"
+            " backup, stop all hosts first"
+        )
+
+
+def _listens(address: str) -> bool:
+    try:
+        socket.create_connection(split(address), CONNECT_SECONDS).close()
+    except OSError:
+        return False
+    return True

@@ -1,0 +1,181 @@
+"""Nothing is under way in a copy: a database has no such thing, nor who would end it.
+
+What a shard has begun is brought to its end by what the inventory says, as the shard's
+next leader would do it: checkouts, and returns of what was cancelled. The inventory's
+files were copied later, and may know of more than the shards' copies do. That is undone
+where an order is missing, and done where it was cancelled.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from cartnet.replication.objects.group import group_id
+from cartnet.shop.accounts.rules import OPERATOR
+from cartnet.shop.checkout import messages
+from cartnet.shop.machines.commands import CancelOrder, Decision, FinishReturn, Lapsed
+from cartnet.shop.machines.inventory_commands import PlaceEvents, TakeBack
+from cartnet.shop.machines.results import ReturnBegun
+from cartnet.shop.machines.state import (
+    FinishedOrders,
+    Hold,
+    LastOrder,
+    OrderCounts,
+    Places,
+    Receiver,
+    RefusedTake,
+    Return,
+    Taking,
+    UndeliveredMail,
+)
+from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders import rules as orders
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from cartnet.config.shop import Terms
+    from cartnet.tools.backup.group_copy import GroupCopy
+
+
+def settle(
+    shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms
+) -> list[str]:
+    """Have shards and inventory agree on all orders, and on the feed.
+
+    :param terms: what orders are sold on that are not decided yet.
+    :return: the orders that only the inventory knew to be cancelled.
+    """
+    ids = {id_of(shard): shard for shard in shards}
+    for shard_id, shard in ids.items():
+        _undo_later(inventory, shard_id, shard.index)
+    cancelled = []
+    for shard_id, shard in ids.items():
+        _check_out(shard, shard_id, inventory, terms)
+        cancelled += _take_back(shard, shard_id, inventory)
+    # They are for who asks again.
+    for refused in inventory.objects.select(RefusedTake, "TRUE"):
+        inventory.objects.remove(refused)
+    events = {each: order_events.count(shard.objects) for each, shard in ids.items()}
+    _forget_later_events(inventory, events)
+    for shard_id, last in events.items():
+        inventory.apply(PlaceEvents(shard_id, last))
+    for copy in (inventory, *ids.values()):
+        copy.objects.flush()
+    return cancelled
+
+
+def _undo_later(inventory: GroupCopy, shard_id: str, index: int) -> None:
+    """Undo what was taken for a shard's orders behind an index."""
+    later = "group_id = ? AND order_index > ?"
+    for taking in inventory.objects.select(Taking, later, shard_id, index):
+        undo(inventory, taking)
+
+
+def undo(inventory: GroupCopy, taking: Taking) -> None:
+    """Put back what was taken, unless it is back, and forget the order."""
+    order = taking.group_id, taking.order_index
+    inventory.apply(TakeBack(*order))
+    returned = inventory.objects.get(Return, order)
+    assert returned is not None, "it has been taken back"
+    inventory.objects.remove(returned)
+    inventory.objects.remove(taking)
+
+
+def _check_out(
+    shard: GroupCopy, shard_id: str, inventory: GroupCopy, terms: Terms
+) -> None:
+    for begun in orders.pending(shard.objects):
+        decision = inventory.apply(messages.taking(shard_id, begun, 0, terms))
+        if not isinstance(decision, Decision):
+            # Another order has its number: this one was not taken, and cannot be.
+            decision = Lapsed()
+        shard.apply(messages.finishing(begun, decision, terms))
+
+
+def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> list[str]:
+    """Put back what cancelled orders had; cancel and name those with nothing left."""
+    cancelled = shard.column("SELECT log_index FROM orders WHERE status = 'cancelled'")
+    returned = inventory.column(
+        "SELECT order_index FROM returns WHERE group_id = ?", shard_id
+    )
+    emptied = [f"{shard_id}-{index}" for index in sorted(returned - cancelled)]
+    for order in emptied:
+        shard.apply(CancelOrder(None, None, order, by=OPERATOR))
+    for hold in shard.objects.select(Hold, "ends_at = 0"):
+        begun = ReturnBegun(f"{shard_id}-{hold.log_index}", hold.log_index)
+        inventory.apply(messages.returning(begun))
+        shard.apply(FinishReturn(begun.order))
+    return emptied
+
+
+def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> None:
+    """End the feed before the first event that is in no shard's copy.
+
+    :param events: each shard's last one.
+    """
+    objects = inventory.objects
+    counts = objects.get(OrderCounts, 1) or OrderCounts()
+    ends = [counts.places]
+    for shard_id, last in events.items():
+        for each in objects.select(
+            Places,
+            "group_id = ? AND event > ? ORDER BY place LIMIT 1",
+            shard_id,
+            last,
+        ):
+            ends.append(each.place - min(each.count, each.event - last))
+    end = min(ends)
+    if end == counts.places:
+        return
+    objects.put(replace(counts, places=end))
+    for each in objects.select(Places, "place > ?", end):
+        objects.remove(each)
+        surplus = each.place - end
+        if surplus < each.count:
+            left = (end, each.group_id, each.event - surplus, each.count - surplus)
+            objects.put(Places(*left))
+    for receiver in objects.select(Receiver, "place > ?", end):
+        objects.put(replace(receiver, place=end))
+    for mail in objects.select(UndeliveredMail, "place > ?", end):
+        objects.remove(mail)
+    for shard_id in events:
+        known = objects.get(FinishedOrders, shard_id)
+        (placed,) = inventory.column(
+            "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
+        )
+        if known is not None:
+            objects.put(replace(known, events=placed))
+
+
+def count_on(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
+    """Note what replicas count and a database does not: how many orders and events
+    there are, as far as anybody has been told of them."""
+    objects = inventory.objects
+    for shard in shards:
+        (order,) = shard.column("SELECT COALESCE(MAX(log_index), 0) FROM orders")
+        (event,) = shard.column("SELECT COALESCE(MAX(number), 0) FROM order_events")
+        last = shard.objects.get(LastOrder, 1) or LastOrder()
+        order, event = max(order, last.log_index), max(event, last.events)
+        shard.objects.put(replace(last, log_index=order, events=event))
+        shard.objects.flush()
+        shard_id = id_of(shard)
+        known = objects.get(FinishedOrders, shard_id) or FinishedOrders(shard_id, 0)
+        (placed,) = inventory.column(
+            "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
+        )
+        if placed > known.events:
+            objects.put(replace(known, events=placed))
+    (number,) = inventory.column("SELECT COALESCE(MAX(number), 0) FROM takings")
+    counts = objects.get(OrderCounts, 1) or OrderCounts()
+    if number > counts.numbers:
+        objects.put(replace(counts, numbers=number))
+    objects.flush()
+
+
+def id_of(shard: GroupCopy) -> str:
+    known = group_id(shard.objects)
+    assert known is not None, "it has formed"
+    return known

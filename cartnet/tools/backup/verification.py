@@ -1,0 +1,65 @@
+"""``cartnet backup --verify``: tests a backup by restoring it to a temporary folder."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING
+
+from cartnet.config.configuration import Configuration
+from cartnet.replication.cluster.topology import Topology, group_of_addresses
+from cartnet.tools.backup.archive import opened
+from cartnet.tools.backup.coverage import Coverage
+from cartnet.tools.backup.restore import restore
+from cartnet.verification.offline.report import count
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.ops.backups.format import Contents
+    from cartnet.verification.offline.report import Progress
+
+
+def verify(
+    path: Path,
+    progress: Progress,
+    warn: Progress,
+    token_bytes: Callable[[int], bytes],
+    now: int,
+) -> list[str]:
+    """Return a description of a backup that can be restored. The shop is not touched.
+
+    :param now: in Unix seconds.
+    :raises ToolError: the backup is damaged or incomplete.
+    """
+    with opened(path) as backup:
+        contents, coverage = backup.contents, Coverage()
+        for group in contents.groups:
+            progress(f"reading {group.name}")
+            for table, rows in backup.rows(group):
+                coverage.add_rows(table, rows)
+            coverage.end_group(group.name)
+    for warning in coverage.check():
+        warn(warning)
+    with TemporaryDirectory(prefix="cartnet-verify-") as folder:
+        trial = Configuration(_topology(contents), data=Path(folder))
+        summary = restore(trial, path, progress, token_bytes, now).partition("\n")[0]
+    made = datetime.fromtimestamp(contents.made_at, UTC)
+    return [
+        f"{path} can be restored: {summary},"
+        f" {count(len(contents.pictures), 'uploaded picture')}",
+        f"made {made:%Y-%m-%d %H:%M:%S} UTC by cartnet {contents.release},"
+        f" {'with' if contents.credentials else 'without'} credentials;"
+        f" cluster {contents.cluster},"
+        f" groups {' '.join(group.name for group in contents.groups)}",
+    ]
+
+
+def _topology(contents: Contents) -> Topology:
+    """Return the backup's groups with one replica each. Nothing ever listens."""
+    groups = (
+        group_of_addresses(group.name, group.kind, (f"127.0.0.1:{port}",))
+        for port, group in enumerate(contents.groups, start=1)
+    )
+    return Topology(contents.cluster, tuple(groups))

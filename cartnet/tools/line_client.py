@@ -1,0 +1,155 @@
+"""A blocking connection to a balancer, for tools that do one thing and end."""
+
+from __future__ import annotations
+
+import socket
+import ssl
+from collections.abc import Mapping, Sequence
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.limits import LINE_BYTES_MAX
+from cartnet.replication.cluster.address import is_loopback, split
+from cartnet.replication.rpc.tls.pem import for_replica
+
+if TYPE_CHECKING:
+    from cartnet.config.configuration import Configuration, Tls
+    from cartnet.replication.cluster.topology import Topology
+
+CONNECT_SECONDS_MAX: Final = 3.0
+
+
+def connect(address: str, configuration: Configuration | None) -> socket.socket:
+    """Connect to a replica's port, by TLS where the cluster speaks it.
+
+    Failing that it is in clear on this machine, and with a replica that takes no TLS
+    while that is only offered.
+
+    :raises OSError: nobody answers, or nobody who can be believed.
+    """
+    connection = socket.create_connection(split(address), CONNECT_SECONDS_MAX)
+    if configuration is None or (tls := configuration.tls) is None:
+        return connection
+    with connection:
+        own, other = connection.getsockname()[0], connection.getpeername()[:2]
+        try:
+            return secure(connection, address, tls, configuration.topology)
+        except OSError as error:
+            is_here = own == other[0] or is_loopback(own)
+            if not is_here and (tls.mode == "required" or isinstance(error, Unproven)):
+                raise
+    return socket.create_connection(other, CONNECT_SECONDS_MAX)
+
+
+class Unproven(OSError):
+    """What answers is not known to be the replica that was dialled."""
+
+
+def secure(
+    connection: socket.socket, address: str, tls: Tls, topology: Topology
+) -> ssl.SSLSocket:
+    """Go on by TLS with the replica at ``address``, or with any where none has that.
+
+    :raises OSError: it takes no TLS, or is :class:`Unproven`.
+    """
+    authority = for_replica(tls, "console").authority
+    try:
+        context = ssl.create_default_context(cafile=authority)
+    except OSError as error:
+        raise Unproven(f"tls_authority: {authority}: {error.strerror}") from None
+    # Verify as the replicas do: an intermediate may be the authority, and the strict
+    # profile of Python 3.13 would reject certificates that they accept.
+    context.verify_flags = ssl.VERIFY_X509_PARTIAL_CHAIN
+    context.check_hostname = False  # Certificates name replicas, not hosts.
+    try:
+        secured = context.wrap_socket(connection)
+    except ssl.SSLCertVerificationError as error:
+        raise Unproven(f"TLS: {error.verify_message}") from None
+    there = [n for n in topology.names if topology.member(n).address == address]
+    certificate: Any = secured.getpeercert()
+    named = certificate.get("subjectAltName", ())
+    if not any(("DNS", name) in named for name in there or topology.names):
+        secured.close()
+        raise Unproven("TLS: its certificate is for another name")
+    return secured
+
+
+class Failed(msgspec.Struct):
+    """A reply's error."""
+
+    code: str
+    message: str
+    details: dict[str, Any] = {}
+
+
+class Answer(msgspec.Struct):
+    """A reply's line; what was asked for stays encoded."""
+
+    id: int | str | None
+    ok: msgspec.Raw = msgspec.Raw(b"null")
+    error: Failed | None = None
+
+
+class Balancer:
+    """One connection, in a ``with`` statement.
+
+    Everything raises OSError where the connection fails, or is too slow.
+    """
+
+    def __init__(
+        self,
+        address: str,
+        reply_seconds_max: float,
+        configuration: Configuration | None = None,
+    ) -> None:
+        """Connect to ``address``; wait for replies up to ``reply_seconds_max``."""
+        self._socket = connect(address, configuration)
+        self._socket.settimeout(reply_seconds_max)
+        self._unread = b""
+        self._id = 0
+
+    def __enter__(self) -> Balancer:
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        self._socket.close()
+
+    def call_all(self, requests: Sequence[Mapping[str, Any]]) -> list[Answer]:
+        """Send requests together; give their answers in the same order."""
+        ids = range(self._id, self._id + len(requests))
+        self._id += len(requests)
+        lines = [
+            msgspec.json.encode({"id": each, **request}) + b"\n"
+            for each, request in zip(ids, requests, strict=True)
+        ]
+        self._socket.sendall(b"".join(lines))
+        answers: dict[int | str | None, Answer] = {}
+        while not all(each in answers for each in ids):
+            answer = self._answer()
+            answers[answer.id] = answer
+        return [answers[each] for each in ids]
+
+    def _answer(self) -> Answer:
+        while b"\n" not in self._unread:
+            piece = self._socket.recv(65_536)
+            if not piece:
+                raise ConnectionResetError("the balancer closed the connection")
+            self._unread += piece
+            if len(self._unread) > 2 * LINE_BYTES_MAX:
+                raise ConnectionError("the balancer sent a line without an end")
+        line, self._unread = self._unread.split(b"\n", 1)
+        try:
+            answer = msgspec.json.decode(line, type=Answer)
+        except msgspec.MsgspecError:
+            raise ConnectionError("what answered is no balancer") from None
+        if answer.id is None:
+            reason = answer.error.message if answer.error else "no id"
+            raise ConnectionError(f"the balancer refused a line: {reason}")
+        return answer

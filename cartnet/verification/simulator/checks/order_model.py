@@ -1,0 +1,257 @@
+"""What becomes of a shard's orders, kept in books of our own."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from cartnet.base.limits import ORDER_CHANGES_MAX
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+class Bought(NamedTuple):
+    """What was taken from stock for an order, as both groups have it.
+
+    :ivar lines: item, quantity and price of each.
+    """
+
+    total: int
+    lines: list[tuple[str, int, int]]
+    number: int | None = None
+    shipping: int | None = None
+    tax: int | None = None
+
+    @classmethod
+    def of(cls, decision: dict[str, Any]) -> Bought:
+        """Read what the shard was told."""
+        lines = [(ln["item"], ln["quantity"], ln["price"]) for ln in decision["lines"]]
+        terms = [decision.get(name) for name in ("number", "shipping", "tax")]
+        return cls(decision["total"], lines, *terms)
+
+
+@dataclass
+class PaymentBook:
+    """What was paid for an order.
+
+    :ivar event: the number of the event that it was.
+    :ivar due: whether it has to be paid back.
+    """
+
+    reference: str
+    amount: int
+    event: int
+    due: bool
+
+
+@dataclass
+class OrderBook:
+    """A user's order.
+
+    :ivar bought: None while it is pending.
+    :ivar status: ``pending``, ``unpaid``, ``placed`` or ``cancelled``.
+    :ivar held_until: log time until which its stock waits for a payment; 0 where the
+        inventory is to take it back; None where nothing of it may go back.
+    :ivar goes_back: whether it was cancelled, and its stock not kept out.
+    """
+
+    user: str
+    key: str | None
+    lines: list[tuple[str, int]]
+    bought: Bought | None = None
+    status: str = "pending"
+    delivery: str | None = None
+    tracking: str | None = None
+    held_until: int | None = None
+    goes_back: bool = False
+    payment: PaymentBook | None = None
+    changes: int = 0
+
+
+class EventBook(NamedTuple):
+    """An order was placed, or something has become of it; and how it was then."""
+
+    order: str
+    at: int
+    what: str
+    by: str | None
+    note: str | None
+    status: str
+    delivery: str | None
+    tracking: str | None
+
+
+@dataclass
+class OrdersBook:
+    """All of a shard's orders, and what has become of them.
+
+    :ivar known: those that are placed or pending, by id, in the order begun.
+    :ivar begun: likewise, with those that were refused.
+    :ivar events: in their order; the first has number 1.
+    :ivar before_events: those that were placed before the shard had events.
+    """
+
+    known: dict[str, OrderBook] = field(default_factory=dict)
+    begun: dict[str, OrderBook] = field(default_factory=dict)
+    events: list[EventBook] = field(default_factory=list)
+    before_events: list[str] = field(default_factory=list)
+
+    def begin(self, name: str, order: OrderBook) -> None:
+        self.known[name] = self.begun[name] = order
+
+    def finish(
+        self,
+        name: str,
+        bought: Bought | None,
+        ends_at: int | None,
+        date: int,
+        *,
+        told: bool,
+    ) -> None:
+        """Place a pending order, or forget it where nothing was taken.
+
+        :param ends_at: until when it has to be paid, if it has to be.
+        :param told: whether there are events of orders by now.
+        """
+        order = self.known[name]
+        if bought is None:
+            del self.known[name]
+            return
+        order.bought = bought
+        order.status = "placed" if ends_at is None else "unpaid"
+        order.held_until = ends_at
+        if told:
+            self._record(name, date, order.status, None, None)
+        else:
+            self.before_events.append(name)
+
+    def do(
+        self,
+        what: str,
+        by: str | None,
+        command: dict[str, Any],
+        date: int,
+        *,
+        is_staff: bool,
+    ) -> bool:
+        """Do what somebody asks for; say whether the log has decided on it.
+
+        :param by: who asks: one of the staff, or the order's user.
+        """
+        order = self.known.get(command["order"])
+        if order is None or not (is_staff or order.user == by):
+            return True
+        if order.bought is None:
+            return False
+        doing: dict[str, Callable[..., None]] = {
+            "mark_order": self._mark,
+            "cancel_order": self._cancel_if,
+            "confirm_payment": self._pay,
+            "confirm_refund": self._refund,
+        }
+        doing[what](order, by, command, date, is_staff)
+        return True
+
+    def expire(self, name: str, time: int, date: int) -> None:
+        """Cancel an order that was not paid, once log time says so."""
+        order = self.known.get(name)
+        if order is None or order.status != "unpaid":
+            return
+        assert order.held_until is not None, "an unpaid order has its stock for a time"
+        if time >= order.held_until:
+            self._cancel(name, order, date, None, "not paid in time", restock=True)
+
+    def returned(self, name: str) -> None:
+        """The inventory has what an order had."""
+        order = self.known.get(name)
+        if order is not None and order.status == "cancelled":
+            order.held_until = None
+
+    # --- What people do --------------------------------------------------------------
+
+    def _mark(
+        self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
+    ) -> None:
+        if order.status != "placed":
+            return
+        delivery = None if command["delivery"] == "open" else command["delivery"]
+        tracking, note = command.get("tracking"), command.get("note")
+        tracking = order.tracking if tracking is None else tracking or None
+        same = (delivery, tracking) == (order.delivery, order.tracking)
+        if (same and note is None) or order.changes >= ORDER_CHANGES_MAX:
+            return
+        order.delivery, order.tracking = delivery, tracking
+        self._record(command["order"], date, command["delivery"], by, note)
+
+    def _cancel_if(
+        self,
+        order: OrderBook,
+        by: str,
+        command: dict[str, Any],
+        date: int,
+        is_staff: bool,
+    ) -> None:
+        if order.status == "unpaid" or (is_staff and order.status == "placed"):
+            restock = command.get("restock", True) or not is_staff
+            reason = command.get("reason")
+            self._cancel(command["order"], order, date, by, reason, restock=restock)
+
+    def _cancel(
+        self,
+        name: str,
+        order: OrderBook,
+        date: int,
+        by: str | None,
+        reason: str | None,
+        *,
+        restock: bool,
+    ) -> None:
+        order.status = "cancelled"
+        order.held_until = 0 if restock else None
+        order.goes_back = restock
+        if order.delivery == "shipped":
+            order.delivery = "returned"
+        if order.payment is not None:
+            order.payment.due = True
+        self._record(name, date, "cancelled", by, reason)
+
+    def _pay(
+        self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
+    ) -> None:
+        assert order.bought is not None
+        reference, amount = command["reference"], command["amount"]
+        if amount != order.bought.total or order.payment is not None:
+            return
+        # A placed order did not wait for it.
+        what = "settled" if order.status == "placed" else "paid"
+        if order.status == "unpaid":
+            order.status, order.held_until = "placed", None
+        self._record(command["order"], date, what, by, reference)
+        is_late = order.status == "cancelled"
+        order.payment = PaymentBook(reference, amount, len(self.events), is_late)
+
+    def _refund(
+        self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
+    ) -> None:
+        if order.payment is not None and order.payment.due:
+            order.payment.due = False
+            self._record(command["order"], date, "refunded", by, command.get("note"))
+
+    def _record(
+        self, name: str, date: int, what: str, by: str | None, note: str | None
+    ) -> None:
+        order = self.known[name]
+        order.changes += what not in ("placed", "unpaid")
+        self.events.append(
+            EventBook(
+                name,
+                date,
+                what,
+                by,
+                note,
+                order.status,
+                order.delivery,
+                order.tracking,
+            )
+        )

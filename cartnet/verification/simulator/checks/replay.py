@@ -1,0 +1,78 @@
+"""Full replays of a group's log, from its first entry, by the product's machine."""
+
+from __future__ import annotations
+
+import sqlite3
+import weakref
+from typing import TYPE_CHECKING, Any
+
+from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.storage import digest, journal
+from cartnet.replication.storage.apply import apply
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.verification.simulator.checks.truth import Truth
+    from cartnet.verification.workload.findings import Tally
+
+
+def replay(
+    truth: Truth,
+    tally: Tally,
+    applied: Callable[[Any, int, bytes], None] = lambda *_: None,
+) -> Any:
+    """Hold every digest that any replica has had against a replay's; give its tables.
+
+    Replicas that were brought up by snapshots, restarts or batches have the digests
+    that a replica has which applied every entry, one by one (R10).
+
+    :param applied: looks at the tables after each entry that the machine has seen, of
+        an index and a command.
+    :raises Incorrect: a digest differs, or nobody has shown one of the entries.
+    """
+    machine = machine_for(truth.group.kind)
+    connection = sqlite3.connect(":memory:", isolation_level=None)
+    cursor = connection.cursor()
+    weakref.finalize(cursor, connection.close)
+    tables = Tables(cursor)
+    cursor.execute("BEGIN")
+    journal.create(cursor)
+    create(cursor, machine.kinds)
+    digest.open_tables(cursor)
+    for index in range(1, max(truth.committed, default=0) + 1):
+        tally.require(
+            "S3 nothing is missing in what is committed",
+            index in truth.committed,
+            truth.group.name,
+            " at ",
+            index,
+        )
+        _, command = truth.committed[index]
+        answer = apply(tables, index, command, machine)
+        tables.flush()
+        if answer is not None:
+            applied(cursor, index, command)
+        if index in truth.digests:
+            _compare(truth, tally, index, digest.value(cursor, tables))
+    tables.flush()
+    digest.save(cursor, tables)
+    cursor.execute("COMMIT")
+    return cursor
+
+
+def _compare(truth: Truth, tally: Tally, index: int, expected: str) -> None:
+    name, found = truth.digests[index]
+    tally.require(
+        "R5 R10 R13 digests are those of a full replay",
+        found == expected,
+        name,
+        " at ",
+        index,
+        ": ",
+        found,
+        ", replayed ",
+        expected,
+    )

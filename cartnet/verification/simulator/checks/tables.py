@@ -1,0 +1,340 @@
+"""The product's tables against the books: what its machines have made of their logs."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING, Any, assert_never
+
+from cartnet.verification.simulator.checks.directory_model import DirectoryBook
+from cartnet.verification.simulator.checks.inventory_model import InventoryBook
+from cartnet.verification.simulator.checks.shard_model import ShardBook
+
+if TYPE_CHECKING:
+    from cartnet.verification.simulator.checks.order_model import OrderBook
+    from cartnet.verification.workload.findings import Tally
+
+Book = DirectoryBook | InventoryBook | ShardBook
+
+
+def check_entry(book: Book, cursor: Any, index: int, tally: Tally) -> None:
+    """Look at what is small, after each entry: ``index`` is its."""
+    time = cursor.execute("SELECT log_time FROM machine").fetchone()[0]
+    tally.require(
+        "S6 log time never goes back, at every index",
+        time == book.time,
+        "after ",
+        index,
+        ": ",
+        time,
+        " != ",
+        book.time,
+    )
+    match book:
+        case DirectoryBook():
+            _check_homes(book, cursor, index, tally)
+        case InventoryBook():
+            _check_accounts(book, cursor, index, tally)
+            _check_items(book, cursor, index, tally)
+        case ShardBook():
+            _check_accounts(book, cursor, index, tally)
+            _check_carts(book, cursor, index, tally)
+            _check_held(book, cursor, index, tally)
+        case _:
+            assert_never(book)
+
+
+# --- Usernames -----------------------------------------------------------------------
+
+
+def _check_homes(book: DirectoryBook, cursor: Any, index: int, tally: Tally) -> None:
+    """Who was at home somewhere first is there for ever."""
+    homes = dict(cursor.execute("SELECT username, shard FROM homes"))
+    tally.require(
+        "S9 D3 homes are those of the first claims, at every index",
+        homes == book.homes,
+        "after ",
+        index,
+        ": ",
+        homes,
+        " != ",
+        book.homes,
+    )
+
+
+def _check_accounts(
+    book: InventoryBook | ShardBook, cursor: Any, index: int, tally: Tally
+) -> None:
+    """Accounts have the passwords and keys that they were made with."""
+    found = {
+        user: (password_hash, key)
+        for user, password_hash, key in cursor.execute(
+            "SELECT username, password_hash, creation_key FROM accounts"
+        )
+    }
+    tally.require(
+        "S1 D1 accounts are what their logs say, at every index",
+        found == book.accounts,
+        "after ",
+        index,
+        ": ",
+        found,
+        " != ",
+        book.accounts,
+    )
+
+
+# --- The inventory -------------------------------------------------------------------
+
+
+def _check_items(book: InventoryBook, cursor: Any, index: int, tally: Tally) -> None:
+    """Stock is right, and all of it accounted for."""
+    rows = cursor.execute(
+        "SELECT item, price, stock, removed, initial_stock + operator_changes - stock"
+        " FROM items ORDER BY item"
+    ).fetchall()
+    tally.require(
+        "S7 I1 stock is never negative, at every index",
+        all(stock >= 0 for _, _, stock, _, _ in rows),
+        "after ",
+        index,
+        ": ",
+        rows,
+    )
+    found = {
+        item: (price, stock) for item, price, stock, removed, _ in rows if not removed
+    }
+    tally.require(
+        "S7 I1 the inventory is what its log says, at every index",
+        found == book.table,
+        "after ",
+        index,
+        ": ",
+        found,
+        " != ",
+        book.table,
+    )
+    gone = {item: count for item, _, _, _, count in rows if count}
+    tally.require(
+        "S7 I2 I6 initial + changes - stock = sold, at every index",
+        gone == _sold(book),
+        "after ",
+        index,
+        ": ",
+        gone,
+        " gone, by the log ",
+        dict(book.sold),
+    )
+
+
+def _sold(book: InventoryBook) -> dict[str, int]:
+    return {item: count for item, count in book.sold.items() if count}
+
+
+def check_takings(book: InventoryBook, cursor: Any, tally: Tally) -> None:
+    """What the log sold is what the takings add up to, but for those taken back."""
+    taken = dict(
+        cursor.execute(
+            "SELECT item, SUM(quantity) FROM taking_lines l WHERE NOT EXISTS"
+            " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
+            " AND r.order_index = l.order_index) GROUP BY item"
+        )
+    )
+    tally.require(
+        "S7 I2 takings add up to what was sold",
+        taken == _sold(book),
+        taken,
+        " taken, by the log ",
+        dict(book.sold),
+    )
+
+
+# --- A shard -------------------------------------------------------------------------
+
+
+def _check_carts(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
+    """Versions, lines in the order added, and the orders that carts wait for."""
+    lines: dict[str, list[tuple[str, int]]] = defaultdict(list)
+    for user, item, quantity in cursor.execute(
+        "SELECT username, item, quantity FROM cart_lines ORDER BY added_index"
+    ):
+        lines[user].append((item, quantity))
+    found = {
+        user: (version, lines.pop(user, []), pending)
+        for user, version, pending in cursor.execute(
+            "SELECT username, version, pending FROM carts"
+        )
+    }
+    expected = {
+        user: (cart.version, [*cart.lines.items()], cart.pending)
+        for user, cart in book.carts.items()
+    }
+    tally.require(
+        "K1 K2 K5 carts are what their logs say, at every index",
+        found == expected and not lines,
+        "after ",
+        index,
+        ": ",
+        found,
+        " != ",
+        expected,
+        ", and lines of no cart: ",
+        dict(lines),
+    )
+
+
+def _check_held(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
+    """Whose stock may go back, and until when it is held; and what was paid."""
+    found = dict(cursor.execute("SELECT log_index, ends_at FROM holds"))
+    known = {_index(name): order for name, order in book.orders.known.items()}
+    expected = {
+        at: order.held_until
+        for at, order in known.items()
+        if order.held_until is not None
+    }
+    tally.require(
+        "I3 I4 stock is held for those orders that may give it back, at every index",
+        found == expected,
+        "after ",
+        index,
+        ": ",
+        found,
+        " != ",
+        expected,
+    )
+    payments = {
+        row[0]: row[1:]
+        for row in cursor.execute(
+            "SELECT log_index, reference, amount, event, due FROM payments"
+        )
+    }
+    paid = {
+        at: (each.reference, each.amount, each.event, each.due)
+        for at, order in known.items()
+        if (each := order.payment) is not None
+    }
+    tally.require(
+        "O2 payments are what their logs say, at every index",
+        payments == paid,
+        "after ",
+        index,
+        ": ",
+        payments,
+        " != ",
+        paid,
+    )
+
+
+def check_orders(book: ShardBook, cursor: Any, tally: Tally) -> None:
+    """Orders in the order begun, each with its own lines, which its total adds up."""
+    lines: dict[int, list[tuple[str, int, int | None]]] = defaultdict(list)
+    for index, item, quantity, price in cursor.execute(
+        "SELECT log_index, item, quantity, price FROM order_lines ORDER BY position"
+    ):
+        lines[index].append((item, quantity, price))
+    found = [
+        _order(row, lines.pop(row["log_index"], []))
+        for row in _rows(cursor, "SELECT * FROM orders ORDER BY log_index")
+    ]
+    expected = [_expected(name, order) for name, order in book.orders.known.items()]
+    tally.require(
+        "O1 O2 O5 orders and their lines are what their logs say",
+        found == expected and not lines,
+        found,
+        " != ",
+        expected,
+        ", and lines of no order: ",
+        dict(lines),
+    )
+    for name, _, _, ordered, (total, _, shipping, _), *_ in found:
+        tally.require(
+            "O2 a total is the sum of its lines, and of what it costs to send",
+            total is None
+            or total == sum(n * (price or 0) for _, n, price in ordered) + shipping,
+            "order ",
+            name,
+            ": ",
+            total,
+            " for ",
+            ordered,
+        )
+
+
+def check_events(book: ShardBook, cursor: Any, tally: Tally) -> None:
+    """What has become of orders, one event after the other."""
+    found = cursor.execute(
+        "SELECT number, order_index, at, what, by, note, status, delivery, tracking"
+        " FROM order_events ORDER BY number"
+    ).fetchall()
+    expected = [
+        (number, _index(event.order), *event[1:5], _status(event.status), *event[6:])
+        for number, event in enumerate(book.orders.events, 1)
+    ]
+    tally.require(
+        "F1 the events of orders are what their log says, each once",
+        found == expected,
+        found,
+        " != ",
+        expected,
+    )
+
+
+def check_places(book: InventoryBook, cursor: Any, tally: Tally) -> None:
+    """The feed: each event of each shard in one place, in its shard's order."""
+    found: list[tuple[str, int]] = []
+    for place, group_id, event, count in cursor.execute(
+        "SELECT place, group_id, event, count FROM places ORDER BY place"
+    ):
+        found += [(group_id, event - count + n + 1) for n in range(count)]
+        tally.require(
+            "F1 places in the feed follow each other",
+            place == len(found),
+            place,
+            " is the last of ",
+            len(found),
+        )
+    tally.require(
+        "F1 each event has the place that the log gave it",
+        found == book.places,
+        found,
+        " != ",
+        book.places,
+    )
+
+
+def _rows(cursor: Any, sql: str) -> list[dict[str, Any]]:
+    """Rows by the names of their columns, some of which may not be there yet."""
+    cursor.execute(sql)
+    names = [column[0] for column in cursor.description]
+    return [dict(zip(names, row, strict=True)) for row in cursor.fetchall()]
+
+
+def _order(row: dict[str, Any], lines: list[tuple[str, int, int | None]]) -> _Order:
+    get = row.get
+    bought = row["total"], get("number"), get("shipping") or 0, get("tax")
+    status = get("status") or ("pending" if row["placed_at"] is None else "placed")
+    rest = status, get("delivery"), get("tracking"), get("changes", 0)
+    return row["order_id"], row["username"], row["key"], lines, bought, rest
+
+
+_Order = tuple[str, str, str | None, list[Any], tuple[Any, ...], tuple[Any, ...]]
+"""Id, user, key, lines; total, number, shipping, tax; and what has become of it."""
+
+
+def _expected(name: str, order: OrderBook) -> _Order:
+    """An order's row, as its book says; lines have no prices while it is pending."""
+    rest = order.status, order.delivery, order.tracking, order.changes
+    taken = order.bought
+    if taken is None:
+        lines: list[Any] = [(item, quantity, None) for item, quantity in order.lines]
+        return name, order.user, order.key, lines, (None, None, 0, None), rest
+    bought = taken.total, taken.number, taken.shipping or 0, taken.tax
+    return name, order.user, order.key, [*taken.lines], bought, rest
+
+
+def _status(status: str) -> str | None:
+    """As tables have it: an order that is placed has nothing more to say."""
+    return None if status == "placed" else status
+
+
+def _index(order: str) -> int:
+    return int(order.rpartition("-")[2])

@@ -1,0 +1,429 @@
+"""A cluster of real replicas in a simulated world, each on a host of its own."""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+from hashlib import sha256
+from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+
+import msgspec
+from twisted.internet.defer import Deferred, ensureDeferred, maybeDeferred
+from twisted.logger import ILogObserver, LogEvent, Logger, globalLogPublisher
+from twisted.python.failure import Failure
+from zope.interface import implementer
+
+from cartnet.base.limits import CHECKED_FIRST_BYTES_MAX
+from cartnet.config.configuration import parse
+from cartnet.config.placement import Plan
+from cartnet.replication.client.discovery import Finding
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.topology import Group, Member
+from cartnet.replication.raft.messages import Roster
+from cartnet.replication.rpc.requests import Request
+from cartnet.replication.storage.owner import StartError
+from cartnet.replication.storage.schema import OWN_TABLES
+from cartnet.server.roles import Replicas, group_clients
+from cartnet.shop.accounts.passwords import SALT_BYTES
+from cartnet.verification.simulator.network import Link
+from cartnet.verification.simulator.options import OPERATOR_PASSWORD
+from cartnet.verification.simulator.world import World
+from cartnet.verification.workload.findings import Incorrect
+
+if TYPE_CHECKING:
+    from random import Random
+
+    from cartnet.base.environment import Seams
+    from cartnet.base.logs.files import Logs
+    from cartnet.config.shop import Terms
+    from cartnet.replication.replica.replica import Replica
+    from cartnet.verification.simulator.release import Release
+
+T = TypeVar("T")
+
+SMALL = f"""
+[cluster]
+name = simulated
+data = nowhere
+secret = a secret of simulated replicas only
+
+[balancer]
+replicas = 10.0.0.1:8005 10.0.0.2:8005 10.0.0.3:8005
+
+[shard:s1]
+replicas = 10.0.1.1:5005 10.0.1.2:5005 10.0.1.3:5005
+
+[inventory]
+replicas = 10.0.2.1:7105 10.0.2.2:7105 10.0.2.3:7105
+
+[operator]
+password = {OPERATOR_PASSWORD}
+"""
+
+CALL_SECONDS_MAX = 30.0
+"""A call that is not answered by then is a bug: each has its own time-out."""
+
+FORMER_CLIENTS: Final = 0.3
+"""How many customers call as the former release does, where there is one."""
+
+
+class QuickHasher:
+    """A salted hash of passwords that costs nothing: the simulator's time is dear."""
+
+    dummy: Final = "-"
+
+    def hash(self, password: str, salt: bytes) -> str:
+        return salt.hex() + sha256(salt + password.encode()).hexdigest()
+
+    def verify(self, password_hash: str, password: str) -> bool:
+        if password_hash == self.dummy:
+            return False
+        salt = bytes.fromhex(password_hash[: 2 * SALT_BYTES])
+        return password_hash == self.hash(password, salt)
+
+
+class SimulatedLogs:
+    """Gives replicas their loggers, and keeps what they log (for ``Logs``).
+
+    :ivar lines: what was said, with its time.
+    :ivar failures: the tracebacks among it.
+    :ivar trace: told each line as well, if anybody is.
+    """
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self.lines: list[str] = []
+        self.failures: list[Failure] = []
+        self.trace: Callable[[str], None] | None = None
+
+    def replica_logger(self, name: str, term: Callable[[], int]) -> Logger:
+        def observe(event: LogEvent) -> None:
+            text = str(event["log_format"]).format(**event)
+            line = f"{self._world.clock.seconds():.3f} {name} term={term()} {text}"
+            self.lines.append(line)
+            if self.trace is not None:
+                self.trace(line)
+            if event.get("log_failure") is not None:
+                self.failures.append(event["log_failure"])
+
+        return Logger(namespace=name, observer=cast("Any", observe))
+
+    @contextmanager
+    def unhandled(self) -> Iterator[None]:
+        """Meanwhile keep what Twisted itself logs as well: errors that nobody handles,
+        once the Deferreds that have them are collected."""
+
+        @implementer(ILogObserver)
+        def observe(event: LogEvent) -> None:
+            if event.get("log_failure") is not None:
+                self.failures.append(event["log_failure"])
+
+        globalLogPublisher.addObserver(observe)
+        try:
+            yield
+        finally:
+            globalLogPublisher.removeObserver(observe)
+
+
+class _Operator:
+    """Who has proved the cluster's secret
+    (:class:`cartnet.replication.replica.interfaces.Caller`)."""
+
+    trusted = True
+    address = ""
+
+
+class SimulatedCluster:
+    """Every replica of a configuration.
+
+    :ivar topology: all that have a host: members, removed ones, and those to be added.
+    :ivar rosters: the last committed one of each group that has one, by the checkers.
+    :ivar changes: whether members may change, so that processes ask who they are.
+    :ivar books: of these processes, by host.
+    :ivar provided: told of each host that comes later.
+    :ivar replicas: those that run, by name.
+    :ivar started: told of each replica before it starts.
+    :ivar stopped: told of each replica that stops by itself for its disk.
+    :ivar stepped: told, after each step of a replica, whose it was.
+    :ivar former: the release that the cluster is upgraded from, if any.
+    :ivar behind: the hosts that have the former release; from their next start on.
+    :ivar checked_first_bytes: with a larger file a replica starts unchecked.
+    """
+
+    def __init__(
+        self,
+        seed: int,
+        configuration: str = SMALL,
+        new_link: Callable[[], Link] = Link,
+        former: Release | None = None,
+        terms: Terms | None = None,
+    ) -> None:
+        """:param terms: the shop's; a configuration counts in minutes."""
+        self.world = World(seed, new_link)
+        self.configuration = parse(configuration, "simulated")
+        if terms is not None:
+            shop = replace(self.configuration.shop, terms=terms)
+            self.configuration = replace(self.configuration, shop=shop)
+        self.topology = self._founded = self.configuration.topology
+        self.logs = SimulatedLogs(self.world)
+        self.replicas: dict[str, Replica] = {}
+        self.started: Callable[[Replica], None] | None = None
+        self.stopped: Callable[[Replica], None] | None = None
+        self.stepped: Callable[[Replica], None] | None = None
+        self.behind: set[str] = set()
+        self.provided: Callable[[Group, str], None] | None = None
+        self.rosters: dict[str, Roster] = {}
+        self.changes = False
+        self.books: dict[str, Book] = {}
+        self.checked_first_bytes = CHECKED_FIRST_BYTES_MAX
+        self.former = former
+        self._written = configuration
+        self._plan = Plan(self.configuration, self.topology.names)
+        self._plans = dict.fromkeys(self.topology.names, self._plan)
+        for group in self.topology.groups:
+            for member in group.members:
+                self.world.host(member.name, member.address)
+
+    def start(self, *names: str) -> None:
+        """Start these replicas, by default all of them."""
+        for name in names or self.topology.names:
+            assert name not in self.replicas, f"{name} runs already"
+            replica = self.replicas[name] = self._make(name)
+            if self.started is not None:
+                self.started(replica)
+            if self.stepped is not None:
+                process = self.world.hosts[name].process
+                process.stepped = partial(self.stepped, replica)
+            replica.listen()
+            started = replica.start().addErrback(self._refused, replica)
+            started.addErrback(replica.failed_by)
+            replica.failed.addErrback(self._failed, replica)
+
+    def _make(self, name: str) -> Replica:
+        """Put together a replica of the release that its host has."""
+        seams, logs = self.world.hosts[name].seams, cast("Logs", self.logs)
+        if name not in self.behind:
+            return Replicas(
+                self._plans[name],
+                seams,
+                logs,
+                QuickHasher(),
+                checked_first_bytes=self.checked_first_bytes,
+                book=self._book(name, self._plans[name]),
+            ).make(name)
+        assert self.former is not None
+        return self.former.replica(name, self._written, seams, logs, QuickHasher())
+
+    def _book(self, host: str, plan: Plan) -> Book | None:
+        """The book of a host's process, which keeps it up to date from now on."""
+        if self.changes and host not in self.books:
+            book = self.books[host] = Book(plan.configuration.topology)
+            seams = self.seams(host)
+            clients = group_clients(plan.configuration, seams, host, book=book)
+            seams.clock.callLater(0, Finding(book, clients, seams.clock).start)
+        return self.books.get(host)
+
+    def provide(self, group_name: str, *, first: bool = False) -> Member:
+        """Set a host up for a group's next name; only its configuration has it.
+
+        :param first: its address is preferred to the founders'.
+        """
+        group = self.topology.group(group_name)
+        number = self.topology.groups.index(group)
+        address = f"{1 if first else 11}.0.{number}.{group.places + 1}:5005"
+        member = Member(group.name_at(group.places), address)
+        host = self.world.host(member.name, address)
+        host.disk.speed = self.world.hosts[group.names[0]].disk.speed
+        self._configure(replace(group, members=(*group.members, member)))
+        self._plans[member.name] = self._plan
+        if self.provided is not None:
+            self.provided(group, member.name)
+        return member
+
+    def retire(self, name: str) -> None:
+        """Stop a replica for good, and write ``-`` for it on every host."""
+        if name in self.replicas:
+            self.kill(name)
+        group = self.topology.group_of(name)
+        members = tuple(each for each in group.members if each.name != name)
+        group = replace(group, members=members, vacant=(*group.vacant, name))
+        self._configure(group)
+        self._plans = {
+            each: _having(self._plans[each], group) for each in self.topology.names
+        }
+
+    def _configure(self, group: Group) -> None:
+        self._plan = _having(self._plan, group)
+        self.configuration = self._plan.configuration
+        self.topology = self.configuration.topology
+
+    def roster(self, group: str) -> Roster:
+        """Who the members of a group are."""
+        first = self._founded.group(group)
+        members = {member.name: member.address for member in first.members}
+        return self.rosters.get(group) or Roster(members, (), first.places, 0)
+
+    def ask(self, replica: str, call: str, /, **args: str) -> Deferred[Any]:
+        """Have an operator's request reach a replica at this very moment."""
+        request = Request(id=1, call=call, args=msgspec.Raw(msgspec.json.encode(args)))
+        asked = maybeDeferred(self.replicas[replica].call, request, _Operator())
+        if self.stepped is not None:
+            self.stepped(self.replicas[replica])
+        return asked
+
+    def _refused(self, reason: Failure, replica: Replica) -> Failure | None:
+        """The former release takes no file that a later one has opened."""
+        if replica.name not in self.behind or reason.check(StartError) is None:
+            return reason
+        self.world.clock.callLater(0, self._end, replica)
+        return None
+
+    def _failed(self, reason: Failure, replica: Replica) -> None:
+        """A replica has stopped by itself: with an unfit file it begins anew."""
+        if not (replica.file_is_lost or replica.tries_again):
+            self.logs.failures.append(reason)
+            return
+        try:
+            # Of one that was killed in the act the disk is another process's.
+            runs = self.replicas.get(replica.name) is replica
+            if self.stopped is not None and runs:
+                self.stopped(replica)
+        except Incorrect:
+            self.logs.failures.append(Failure())
+        what = self._begin_anew if replica.begins_anew else self._end
+        self.world.clock.callLater(0, what, replica)
+
+    def _begin_anew(self, replica: Replica) -> None:
+        if self.replicas.get(replica.name) is replica:
+            self.kill(replica.name)
+            self.world.hosts[replica.name].disk.wipe()
+            self.start(replica.name)
+
+    def _end(self, replica: Replica) -> None:
+        """Its process ends, until somebody has mended its disk and starts it."""
+        if self.replicas.get(replica.name) is replica:
+            self.kill(replica.name)
+            if replica.file_is_lost:
+                self.world.hosts[replica.name].disk.wipe()
+
+    def kill(self, *names: str, power_lost: bool = False) -> None:
+        """End these processes, as SIGKILL or a power cut does."""
+        for name in names:
+            del self.replicas[name]
+            self.books.pop(name, None)
+            self.world.hosts[name].crash(power_lost=power_lost)
+
+    def all_count(self, group: str) -> bool:
+        """Whether all members of a group run, with files that count for all of them.
+
+        One with an old copy of a file that was replaced believes in it for a while.
+        """
+        roster = self.roster(group)
+        return all(
+            (replica := self.replicas.get(member)) is not None
+            and replica.gate.state == "alive"
+            and replica.status().role not in ("learner", "-")
+            and replica.raft is not None
+            and replica.raft.uncounted.isdisjoint(roster.members)
+            and (not self.changes or replica.raft.rosters.latest.index == roster.index)
+            for member in roster.members
+        )
+
+    def leader(self, group: str) -> str | None:
+        """Who may serve, by its own belief; of two the one of the greater term."""
+        leaders = [
+            replica
+            for name, replica in self.replicas.items()
+            if replica.group.name == group and replica.leads
+        ]
+        return max(leaders, key=lambda replica: replica.term).name if leaders else None
+
+    def run_for(self, seconds: float) -> None:
+        self.world.clock.run_for(seconds)
+        self.check()
+
+    def run_until(self, condition: Callable[[], bool], *, seconds_max: float) -> float:
+        """Run until ``condition`` holds; say how many seconds that took."""
+        start = self.world.clock.seconds()
+        came = self.world.clock.run_while(
+            lambda: not condition(), seconds_max=seconds_max
+        )
+        self.check()
+        assert came, f"it did not come within {seconds_max} s"
+        return self.world.clock.seconds() - start
+
+    def run_until_serving(self, *, seconds_max: float = 10.0) -> float:
+        groups = [group.name for group in self.topology.groups]
+        return self.run_until(
+            lambda: all(self.leader(group) for group in groups),
+            seconds_max=seconds_max,
+        )
+
+    def client(self, group: str = "lb", name: str = "client") -> GroupClient:
+        """A client of a group, on a host of its own."""
+        return self.clients(name)[group]
+
+    def clients(self, host: str = "client") -> dict[str, GroupClient]:
+        """Clients of all groups, on one host of their own."""
+        seams = self.seams(host)
+        if self.former is not None:
+            chance = self.random(f"{host} release").random()
+            if chance < FORMER_CLIENTS:
+                return self.former.clients(self._written, seams, host)
+        book = self._book(host, self._plan)
+        return group_clients(self.configuration, seams, host, book=book)
+
+    def seams(self, host: str) -> Seams:
+        """What a customer's host has of an outside."""
+        return self.world.host(host).seams
+
+    def random(self, purpose: str) -> Random:
+        """The stream of chance for one purpose of a customer's."""
+        return self.world.random(purpose)
+
+    def do(self, work: Awaitable[T]) -> T:
+        """Run until ``work`` is done; return its result or raise its error."""
+        outcome: list[Any] = []
+        ensureDeferred(cast("Any", work)).addBoth(outcome.append)
+        self.run_until(lambda: bool(outcome), seconds_max=CALL_SECONDS_MAX)
+        if isinstance(outcome[0], Failure):
+            outcome[0].raiseException()
+        return cast("T", outcome[0])
+
+    def check(self) -> None:
+        """No replica may have met a bug of ours."""
+        for failure in self.logs.failures:
+            failure.raiseException()
+
+    def tables(self, name: str) -> dict[str, list[Any]]:
+        """What a replica's machine holds: every table but the storage's own."""
+        cursor = self.cursor(name)
+        cursor.execute("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY 1")
+        own = OWN_TABLES
+        found = [table for (table,) in cursor.fetchall() if table not in own]
+        return {table: _rows(cursor, table) for table in found}
+
+    def plain_cursor(self, name: str) -> sqlite3.Cursor:
+        """A replica's file, for whoever looks on."""
+        file = self.world.hosts[name].disk.files[self._plan.database(name)]
+        return file.plain_cursor()
+
+    def cursor(self, name: str) -> Any:
+        """A replica's file, as any other program sees and changes it."""
+        file = self.world.hosts[name].disk.files[self._plan.database(name)]
+        return file.connection.cursor()
+
+
+def _having(plan: Plan, group: Group) -> Plan:
+    """The same, with another line for a group in the configuration."""
+    topology = plan.configuration.topology.having(group)
+    return Plan(replace(plan.configuration, topology=topology), topology.names)
+
+
+def _rows(cursor: Any, table: str) -> list[Any]:
+    cursor.execute(f"SELECT * FROM {table}")  # noqa: S608 (a name from the schema)
+    return sorted(cursor.fetchall(), key=repr)

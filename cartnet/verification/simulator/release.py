@@ -1,0 +1,185 @@
+"""Another release of cartnet, loaded beside this one.
+
+A cluster is upgraded process by process, so for a while both releases serve together.
+The other one's modules are imported under a package name of their own, and what they
+import of each other is looked for there. It gets the same simulated outside.
+"""
+
+from __future__ import annotations
+
+import builtins
+import sqlite3
+import sys
+from collections.abc import Mapping, Sequence
+from functools import cache
+from importlib import import_module
+from importlib.abc import MetaPathFinder
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.util import spec_from_file_location
+from itertools import count
+from pathlib import Path
+from types import ModuleType
+from typing import TYPE_CHECKING, Any, Final
+
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.replication.raft import messages
+from cartnet.replication.replica.scrubber import is_disk_trouble
+from cartnet.replication.rpc.raft_messages import encode_message
+from cartnet.replication.storage.owner import StartError
+from cartnet.replication.storage.syncs import SyncFailed
+
+if TYPE_CHECKING:
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Seams
+    from cartnet.base.logs.files import Logs
+    from cartnet.replication.client.group import GroupClient
+    from cartnet.replication.raft.messages import PeerMessage
+    from cartnet.replication.replica.replica import Replica
+    from cartnet.shop.accounts.passwords import Hasher
+
+OURS: Final = "cartnet"
+
+_NUMBERS: Final = count()
+
+CAUGHT: Final = (("errors", Refused), ("storage.owner", StartError))
+"""What both releases raise, with its module: whoever catches ours catches theirs."""
+
+
+class Release:
+    """What a simulated cluster needs of another release.
+
+    :ivar newest_version: the newest format version that the release supports.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        """:param folder: in which its package is."""
+        self._package = f"{OURS}_beside_{next(_NUMBERS)}"
+        sys.meta_path.insert(0, _Finder(self._package, folder / OURS))
+        for module, ours in CAUGHT:
+            # Before anything else imports it from there.
+            name, place = ours.__name__, self._module(module)
+            setattr(place, name, type(name, (getattr(place, name), ours), {}))
+        self.newest_version: int = versions.FIRST
+        if (folder / OURS / "versions.py").exists():  # Release 0.1.0 has none.
+            self.newest_version = self._module("versions").NEWEST
+
+    def _module(self, name: str) -> Any:
+        return import_module(f"{self._package}.{name}")
+
+    def sync_error(self) -> Exception:
+        """Return the exception by which this release learns that a sync failed."""
+        if self.newest_version == versions.FIRST:
+            return sqlite3.OperationalError("disk I/O error")
+        bases = (self._module("storage.syncs").SyncFailed, SyncFailed)
+        error: Exception = type("SyncFailed", bases, {})("disk I/O error")
+        return error
+
+    def replica(
+        self, name: str, configuration: str, seams: Seams, logs: Logs, hasher: Hasher
+    ) -> Replica:
+        """Put a replica together, as :meth:`cartnet.server.roles.Replicas.make`
+        does."""
+        configured = self._configured(configuration)
+        plan = self._module("topology.placement").Plan(
+            configured, configured.topology.names
+        )
+        roles = self._module("roles")
+        replica: Replica = roles.Replicas(plan, seams, logs, hasher).make(name)
+        take, decode = (
+            replica.peer_message,
+            self._module("wire.messages").decode_message,
+        )
+
+        def heard(sender: str, message: PeerMessage) -> None:
+            if type(message).__module__ == messages.__name__:
+                # The simulator plays messages again, as this release reads them.
+                message = decode(encode_message(message))
+            take(sender, message)
+
+        def failed(reason: Failure) -> Failure:
+            # Which this release's replicas say themselves.
+            replica.file_is_lost = replica.begins_anew
+            replica.tries_again = is_disk_trouble(reason)
+            return reason
+
+        replica.peer_message = heard  # type: ignore[method-assign] # of this one alone
+        if self.newest_version == versions.FIRST:
+            replica.file_is_lost = replica.tries_again = False
+            replica.failed.addErrback(failed)
+        return replica
+
+    def clients(
+        self, configuration: str, seams: Seams, host: str
+    ) -> dict[str, GroupClient]:
+        """Clients of all groups, as :func:`cartnet.server.roles.group_clients` makes
+        them."""
+        made: dict[str, GroupClient] = self._module("roles").group_clients(
+            self._configured(configuration), seams, host
+        )
+        return made
+
+    def _configured(self, configuration: str) -> Any:
+        return self._module("topology.configuration").parse(configuration, "simulated")
+
+
+@cache
+def load(folder: Path) -> Release:
+    """Load a release, once a process."""
+    return Release(folder)
+
+
+class _Finder(MetaPathFinder):
+    """Finds a folder's modules under another package name than theirs."""
+
+    def __init__(self, package: str, folder: Path) -> None:
+        self._package = package
+        self._folder = folder
+        self._builtins = {**vars(builtins), "__import__": self._import}
+
+    @override
+    def find_spec(
+        self,
+        fullname: str,
+        path: Sequence[str] | None,
+        target: ModuleType | None = None,
+    ) -> ModuleSpec | None:
+        package, *names = fullname.split(".")
+        if package != self._package:
+            return None
+        place = self._folder.joinpath(*names)
+        file = place / "__init__.py" if place.is_dir() else place.with_suffix(".py")
+        if not file.exists():
+            return None
+        loader = _Loader(fullname, str(file), self._builtins)
+        return spec_from_file_location(fullname, file, loader=loader)
+
+    def _import(
+        self,
+        name: str,
+        namespace: Mapping[str, object] | None = None,
+        local: Mapping[str, object] | None = None,
+        names: Sequence[str] = (),
+        level: int = 0,
+    ) -> ModuleType:
+        """What ``import`` does in these modules."""
+        package, dot, rest = name.partition(".")
+        if package == OURS:
+            name = self._package + dot + rest
+        return __import__(name, namespace, local, names, level)
+
+
+class _Loader(SourceFileLoader):
+    """Runs a module with built-in functions of its own."""
+
+    def __init__(self, name: str, path: str, known: dict[str, Any]) -> None:
+        super().__init__(name, path)
+        self._known = known
+
+    @override
+    def exec_module(self, module: ModuleType) -> None:
+        module.__dict__["__builtins__"] = self._known
+        super().exec_module(module)

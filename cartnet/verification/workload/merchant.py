@@ -1,0 +1,190 @@
+"""Those who run the shop: payments come in, parcels go out, orders are cancelled."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from typing_extensions import override
+
+from cartnet.verification.workload.caller import AGAIN_SHARE, Caller
+from cartnet.verification.workload.operator import NAME
+from cartnet.verification.workload.orders import unchanging
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.caller import Means
+    from cartnet.verification.workload.history import Operation
+    from cartnet.verification.workload.load_profile import Demand
+
+PAYMENTS: Final = ("confirm_payment", "confirm_refund")
+"""What a provider may say, whose token has no other right."""
+
+FORBIDDEN_SHARE: Final = 0.1
+"""The share of the other calls that the provider attempts without the right."""
+
+KEYED: Final = ("mark_order", "confirm_refund")
+"""What is remembered with its key; the rest is done once by its nature."""
+
+SEARCHES: Final[tuple[dict[str, Any], ...]] = (
+    {},
+    {"status": "unpaid"},
+    {"status": "unpaid"},
+    {"status": "cancelled"},
+    {"status": "placed", "delivery": "open"},
+    {"refund": True},
+    {"text": "user"},
+    {"limit": 1},
+)
+
+
+class Merchant(Caller):
+    """Looks for orders, and does to them what comes to mind.
+
+    What has to do with money a payment provider says, once it has a token. Payments
+    come too late at times, twice, or with a wrong amount.
+
+    :ivar stopping: it is to do no more after the operation in hand.
+    """
+
+    def __init__(self, means: Means, demand: Demand) -> None:
+        super().__init__(f"{means.share.prefix}merchant", means)
+        self.stopping = False
+        self._think_seconds = demand.think_seconds
+        self._password = demand.operator_password
+        self._provider: tuple[str, str] | None = None
+        self._paid: dict[tuple[str, str], Any] = {}
+
+    async def live(self) -> None:
+        """Log in, then see to orders until told to stop."""
+        args = {"username": NAME, "password": self._password}
+        login = await self.do(NAME, "login", args, anonymous=True, insist=True)
+        if login.ending != "ok":
+            return
+        self.session = login.answer["session"]
+        while not self.stopping:
+            await self.pause(self.random.expovariate(1 / self._think_seconds))
+            if self._provider is None:
+                await self._let_provider_in()
+            search = self.random.choice(SEARCHES)
+            found = await self.do(NAME, "find_orders", search)
+            if found.ending == "ok":
+                self._check_found(found, search)
+                if orders := found.answer["orders"]:
+                    await self._something(self.random.choice(orders))
+
+    async def _let_provider_in(self) -> None:
+        name = self.key()
+        args = {"name": name, "rights": ["payments"]}
+        made = await self.do(NAME, "create_token", args, key=self.key())
+        if made.ending == "ok":
+            self._provider = name, made.answer["token"]
+
+    def _check_found(self, found: Operation, search: dict[str, Any]) -> None:
+        orders = found.answer["orders"]
+        wanted = {
+            name: search[name] for name in ("status", "delivery") if name in search
+        }
+        self.tally.require(
+            "O5 a search finds each order once, and only those that are wanted",
+            len({order["id"] for order in orders}) == len(orders)
+            and all(wanted.items() <= order.items() for order in orders)
+            and ("refund" not in search or all(map(_is_due, orders))),
+            found,
+        )
+
+    async def _something(self, order: dict[str, Any]) -> None:
+        random = self.random
+        match random.randrange(10):
+            case 0 | 1 | 2 | 3 if order["total"] is not None:
+                await self._pay(order)
+            case 4 | 5 | 6:
+                delivery = random.choice(("packed", "shipped", "shipped", "open"))
+                args: dict[str, Any] = {"delivery": delivery}
+                if random.random() < 0.5:
+                    args["tracking"] = f"T{random.randrange(3)}"
+                await self._handle("mark_order", order, args)
+            case 7:
+                args = {"restock": random.random() < 0.8, "reason": "changed my mind"}
+                await self._handle("cancel_order", order, args)
+            case _:
+                await self._handle("confirm_refund", order, {})
+
+    async def _pay(self, order: dict[str, Any]) -> None:
+        amount = order["total"] + (self.random.random() < 0.1)
+        reference = "second" if self.random.random() < 0.1 else "first"
+        args = {"amount": amount, "reference": reference}
+        paid = await self._handle("confirm_payment", order, args)
+        if paid.ending != "ok":
+            return
+        answer = _payment_outcome(paid.answer)
+        known = self._paid.setdefault((order["id"], reference), answer)
+        self.tally.require(
+            "O2 the same payment has the same answer for good",
+            known == answer,
+            paid,
+            ", but before ",
+            known,
+        )
+        self.tally.require(
+            "O2 an order is paid once, and in full",
+            amount == order["total"]
+            and (order["id"], _other(reference)) not in self._paid,
+            paid,
+        )
+
+    async def _handle(
+        self, call: str, order: dict[str, Any], args: dict[str, Any]
+    ) -> Operation:
+        """Do something to an order, and at times the same once more."""
+        user, session = NAME, self.session
+        if self._provider is not None and (
+            call in PAYMENTS or self.random.random() < FORBIDDEN_SHARE
+        ):
+            user, session = self._provider
+        args = {"order": order["id"], **args}
+        done = await self.do(user, call, args, key=self.key(), session=session)
+        if done.ending == "ok":
+            self.tally.require(
+                "O2 whatever becomes of an order, its lines and its total stay",
+                order["total"] is None or unchanging(done.answer) == unchanging(order),
+                done,
+                ", but before ",
+                order,
+            )
+        if user != NAME and call not in PAYMENTS:
+            self.tally.require(
+                "A1 a token allows what it has the right for, and nothing else",
+                done.ending != "ok",
+                done,
+            )
+        elif call in KEYED and user == NAME:
+            await self.under_key_of(done)
+        elif (
+            done.ending == "ok" and user == NAME and self.random.random() < AGAIN_SHARE
+        ):
+            await self.ask_again(done)
+        return done
+
+    @override
+    def _otherwise(self, operation: Operation) -> dict[str, Any]:
+        return {**operation.args, "note": "another"}
+
+
+def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
+    """Return the parts of a payment's answer that are the same for every caller.
+
+    A token that may only confirm payments is not told who the customer is.
+    """
+    return {
+        **unchanging(order),
+        **{name: order[name] for name in ("status", "delivery", "payment")},
+        "contact": None,
+        "changes": [(change["at"], change["what"]) for change in order["changes"]],
+    }
+
+
+def _other(reference: str) -> str:
+    return "second" if reference == "first" else "first"
+
+
+def _is_due(order: dict[str, Any]) -> bool:
+    return bool(order["payment"].get("refund") == "due")

@@ -1,0 +1,14 @@
+"""The console: HTTP, WebSockets and pages for shoppers and staff.
+
+Read in this order::
+
+    console.py         assembles the console of one process
+    definitions.py     the calls that only a console has
+    dispatcher.py      answers calls, whichever protocol they came by
+    cluster_rights.py  checks who may operate the cluster
+    http/              the HTTP server and the JSON API
+    websocket/         the WebSocket interface
+    pages/             serves the pages
+    files/             uploads and downloads
+    monitoring/        health checks, metrics and the cluster page's data
+"""

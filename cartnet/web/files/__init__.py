@@ -1,0 +1,13 @@
+"""Uploads and downloads.
+
+Read in this order::
+
+    routes.py            the routes that take or return files
+    upload_limits.py     limits the size and number of uploads
+    retry.py             retries a call across an election
+    catalogue.py         imports and exports the catalogue
+    workbook_process.py  reads workbooks in a process with limited memory
+    order_export.py      streams orders as a CSV file
+    order_rows.py        formats orders as CSV rows
+    pictures.py          stores and serves pictures of items
+"""

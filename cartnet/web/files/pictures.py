@@ -1,0 +1,120 @@
+"""Items' pictures: uploaded by the staff, kept in a folder, served to everybody."""
+
+from __future__ import annotations
+
+import os
+import re
+from hashlib import sha256
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.base.errors import Refused
+from cartnet.web.files.catalogue import confirm_staff
+from cartnet.web.http.errors import Unfit
+from cartnet.web.http.requests import refuse_foreign
+from cartnet.web.http.responses import respond
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from pathlib import Path
+
+    from cartnet.base.environment import Seams
+    from cartnet.web.http.channel import HttpRequest
+    from cartnet.web.http.requests import Calls
+
+TYPES: Final = {
+    "png": "image/png",
+    "jpg": "image/jpeg",
+    "webp": "image/webp",
+    "gif": "image/gif",
+    "avif": "image/avif",
+}
+
+_BEGINNINGS: Final = {
+    "png": re.compile(rb"\x89PNG\r\n\x1a\n"),
+    "jpg": re.compile(rb"\xff\xd8\xff"),
+    "webp": re.compile(rb"RIFF.{4}WEBP", re.DOTALL),
+    "gif": re.compile(rb"GIF8[79]a"),
+    "avif": re.compile(rb".{4}ftyp(avi[fs]|.{4,32}avif)", re.DOTALL),
+}
+"""By which a file is told, whatever it is called."""
+
+NAME: Final = re.compile(rf"[0-9a-f]{{32}}\.({'|'.join(TYPES)})")
+
+
+def stem_of(data: bytes) -> str:
+    """Return what a picture's name begins with."""
+    return sha256(data).hexdigest()[:32]
+
+
+class Uploaded(msgspec.Struct):
+    """The name of a picture that was uploaded, for an item's ``picture``."""
+
+    picture: str
+
+
+class Pictures:
+    """Keeps pictures under the hash of their bytes: the same one is there once.
+
+    :param folder: where; several consoles may share it.
+    """
+
+    def __init__(self, calls: Calls, seams: Seams, folder: Path) -> None:
+        self._calls = calls
+        self._seams = seams
+        self._folder = folder
+
+    async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        """Keep a picture, and answer what it is called."""
+        refuse_foreign(request)
+        await confirm_staff(self._calls, self._seams.clock, request)
+        assert request.content is not None, "it has arrived"
+        data = request.content.read()
+        kind = next(
+            (each for each, begins in _BEGINNINGS.items() if begins.match(data)), None
+        )
+        if kind is None:
+            raise Unfit(415, "expected a picture: PNG, JPEG, WebP, GIF or AVIF")
+        name = f"{stem_of(data)}.{kind}"
+        try:
+            await self._seams.in_thread(self._keep, name, data)
+        except OSError as error:
+            raise Refused(
+                "unavailable",
+                f"the picture cannot be kept: {error.strerror or 'the disk fails'}",
+            ) from None
+        return respond(request, msgspec.json.encode(Uploaded(name)), 201)
+
+    def _keep(self, name: str, data: bytes) -> None:
+        """Write a file that is there whole or not at all, also after a power cut."""
+        path = self._folder / name
+        if path.exists():
+            return
+        self._folder.mkdir(parents=True, exist_ok=True)
+        part = path.with_suffix(f".{self._seams.token_bytes(8).hex()}")
+        try:
+            with part.open("wb") as file:
+                file.write(data)
+                file.flush()
+                os.fsync(file.fileno())
+            part.rename(path)
+        finally:
+            part.unlink(missing_ok=True)
+
+    async def give(self, request: HttpRequest, in_path: Mapping[str, str]) -> bytes:
+        """Answer with a picture, and never with anything else."""
+        found = NAME.fullmatch(in_path["name"])
+        try:
+            if found is None:
+                raise FileNotFoundError
+            path = self._folder / in_path["name"]
+            data: bytes = await self._seams.in_thread(path.read_bytes)
+        except OSError:
+            raise Refused("not_found", "there is no such picture") from None
+        headers = {
+            "Content-Type": TYPES[found[1]],
+            # Its name is that of its bytes.
+            "Cache-Control": "public, max-age=31536000, immutable",
+        }
+        return respond(request, data, headers=headers)

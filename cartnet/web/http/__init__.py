@@ -1,0 +1,15 @@
+"""The HTTP server and the JSON API.
+
+Read in this order::
+
+    site.py       the server on the console's port
+    channel.py    one HTTP connection and its limits
+    app.py        the Klein application with all routes
+    routes.py     derives API routes from the calls' definitions
+    openapi.py    the OpenAPI document
+    requests.py   turns an HTTP request into a call
+    responses.py  the headers of every response
+    errors.py     turns errors into HTTP responses
+    cookies.py    session cookies and origin checks
+    proxies.py    trusted reverse proxies
+"""

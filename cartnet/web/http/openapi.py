@@ -1,0 +1,376 @@
+"""The API's description (OpenAPI 3.1), from the table of routes and the types they use.
+
+What is said of a request is what is checked: the same forms say both.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any, Final
+
+import msgspec
+
+import cartnet
+from cartnet.base.errors import Code
+from cartnet.base.limits import (
+    HTTP_BODY_BYTES_MAX,
+    KEY_CHARACTERS_MAX,
+    PASSWORD_CHARACTERS_MAX,
+    PASSWORD_CHARACTERS_MIN,
+    USERNAME_CHARACTERS_MAX,
+)
+from cartnet.shop.api.responses import PricedCart, PricedLine
+from cartnet.shop.catalogue.spreadsheets.report import Report
+from cartnet.shop.machines.commands import Shortage
+from cartnet.web.files.order_export import DECIMALS, FILTERS, SEPARATORS
+from cartnet.web.files.routes import FILE_ROUTES, FileRoute
+from cartnet.web.http.cookies import cookie_name
+from cartnet.web.http.errors import STATUS_OF
+from cartnet.web.http.routes import PREFIX, ROUTES, Route
+
+_SCHEMAS: Final = "#/components/schemas/"
+
+_PASSWORD: Final = {
+    "type": "string",
+    "format": "password",
+    "pattern": f"^[^\\x00]{{{PASSWORD_CHARACTERS_MIN},{PASSWORD_CHARACTERS_MAX}}}$",
+    "description": f"a string of {PASSWORD_CHARACTERS_MIN} to"
+    f" {PASSWORD_CHARACTERS_MAX} characters",
+}
+
+_FORMS: Final[dict[str, dict[str, Any]]] = {
+    "username": {
+        "type": "string",
+        "pattern": rf"^[A-Za-z0-9._-]{{1,{USERNAME_CHARACTERS_MAX}}}$",
+        "not": {"pattern": "^[Oo][Pp][Ee][Rr][Aa][Tt][Oo][Rr]$"},
+        "description": f"1 to {USERNAME_CHARACTERS_MAX} characters of a-z 0-9 . _ -"
+        " after NFKC and case folding; `operator` is reserved",
+    },
+    "password": _PASSWORD,
+    "new_password": _PASSWORD,
+}
+"""Forms of which a schema can only say the greater part: what it permits is taken."""
+
+_KEY: Final = {
+    "name": "Idempotency-Key",
+    "in": "header",
+    "description": "the same key, call and arguments have one effect, however often"
+    f" sent: 1 to {KEY_CHARACTERS_MAX} printable ASCII characters",
+    "schema": {
+        "type": "string",
+        "pattern": rf"^[!-~](?:[ -~]{{0,{KEY_CHARACTERS_MAX - 2}}}[!-~])?$",
+    },
+}
+_STALE: Final = {
+    "name": "stale",
+    "in": "query",
+    "description": "permits an answer without a majority, marked `stale: true`",
+    "schema": {"type": "boolean", "default": False},
+}
+_REQUEST_ID: Final = {
+    "X-Request-Id": {
+        "description": "what the log calls this request",
+        "schema": {"type": "string"},
+    }
+}
+_RETRY_AFTER: Final = {
+    "Retry-After": {"description": "seconds", "schema": {"type": "integer"}}
+}
+
+_ANY: Final[tuple[Code, ...]] = (
+    "bad_request",
+    "forbidden",
+    "rate_limited",
+    "unavailable",
+    "overloaded",
+    "timeout",
+    "internal",
+)
+"""What any call may be refused with."""
+
+
+class Details(msgspec.Struct, omit_defaults=True):
+    """What a program needs to go on; which of these are there depends on the code."""
+
+    shortages: list[Shortage] = []
+    total: int = 0
+    lines: list[PricedLine] = []
+    cart: PricedCart | None = None
+    report: Report | None = None
+    retry_after: float = 0
+    leader: str | None = None
+    groups: list[str] = []
+    request_id: str = ""
+
+
+class Problem(msgspec.Struct):
+    """What was wrong, and what would be right."""
+
+    code: Code
+    message: str
+    details: Details
+
+
+class Error(msgspec.Struct):
+    """The body of every error."""
+
+    error: Problem
+
+
+def document(*, secure: bool) -> dict[str, Any]:
+    """Describe the API as it is served with (``secure``) or without TLS."""
+    bodies = [route.call.arguments for route in ROUTES if route.in_body]
+    answers = [route.call.answer for route in ROUTES if route.call.answer is not None]
+    answers += [route.answer for route in FILE_ROUTES if route.answer is not None]
+    _, schemas = msgspec.json.schema_components(
+        [*answers, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
+    )
+    paths: dict[str, dict[str, Any]] = {}
+    for route in ROUTES:
+        operation = _operation(route, schemas)
+        paths.setdefault(f"{PREFIX}{route.path}", {})[route.method.lower()] = operation
+    paths[f"{PREFIX}/orders.csv"] = {"get": _sheet()}
+    for each in FILE_ROUTES:
+        paths[each.path] = {each.method: _file(each)}
+    paths[f"{PREFIX}/openapi.json"] = {"get": _self_description()}
+    for body in bodies:
+        schemas.pop(body.__name__, None)
+    for schema in schemas.values():
+        _tidy(schema)
+    return {
+        "openapi": "3.1.0",
+        "info": {
+            "title": "cartnet",
+            "version": cartnet.__version__,
+            "description": "A replicated shop. Prices are integer minor units (cents),"
+            " instants Unix seconds. Every error has the form of `Error`.",
+        },
+        "paths": paths,
+        "components": {
+            "schemas": schemas,
+            "securitySchemes": {
+                "bearer": {"type": "http", "scheme": "bearer"},
+                "cookie": {
+                    "type": "apiKey",
+                    "in": "cookie",
+                    "name": cookie_name(secure=secure),
+                },
+            },
+        },
+    }
+
+
+def _operation(route: Route, schemas: dict[str, Any]) -> dict[str, Any]:
+    forms = msgspec.json.schema_components(
+        [route.call.arguments], ref_template="{name}"
+    )[1]
+    fields = _whole(forms[route.call.arguments.__name__], forms)
+    operation: dict[str, Any] = {
+        "operationId": route.call.name,
+        "summary": route.call.does.partition(". ")[0],
+        "description": f"{route.call.does}.",
+        "tags": [route.path.split("/")[1]],
+        "parameters": [
+            *(_parameter(n, "path", fields, a) for n, a in route.in_path.items()),
+            *(_parameter(name, "query", fields, name) for name in route.query),
+        ],
+        "responses": _responses(route),
+    }
+    if route.call.reads:
+        operation["parameters"].append(_STALE)
+    if route.takes_key:
+        operation["parameters"].append(_KEY)
+    if route.in_body:
+        operation["requestBody"] = _body(route, fields)
+    if route.call.asker != "anyone":
+        operation["security"] = [{"bearer": []}, {"cookie": []}]
+    return operation
+
+
+def _sheet() -> dict[str, Any]:
+    """Describe the file of orders: a search of theirs, by days."""
+    search = next(route for route in ROUTES if route.call.name == "find_orders")
+    fields = msgspec.json.schema_components([search.call.arguments])[1]["FindOrders"]
+    day = {"type": "string", "format": "date"}
+    own = {
+        "since": {**day, "description": "the first day, in the shop's time zone"},
+        "until": {**day, "description": "the last day"},
+        "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
+        "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
+    }
+    responses = _responses(search)
+    text = {"text/csv": {"schema": {"type": "string"}}}
+    return {
+        "operationId": "export_orders",
+        "summary": "Orders as a file for spreadsheets, newest first",
+        "tags": ["orders"],
+        "parameters": [
+            *(_parameter(name, "query", fields, name) for name in FILTERS),
+            *(
+                {"name": name, "in": "query", "required": False, "schema": schema}
+                for name, schema in own.items()
+            ),
+        ],
+        "responses": {**responses, "200": {**responses["200"], "content": text}},
+        "security": [{"bearer": []}, {"cookie": []}],
+    }
+
+
+def _file(route: FileRoute) -> dict[str, Any]:
+    """Describe a route that takes or gives a file."""
+    codes: set[Code] = {*_ANY, "unauthenticated"}
+    if route.takes:
+        codes |= {"too_large", "not_found", "conflict"}
+    by_status: dict[int, list[str]] = {}
+    for code in sorted(codes):
+        by_status.setdefault(STATUS_OF[code], []).append(code)
+    if route.takes:
+        by_status[415] = ["bad_request"]
+    text = {"text/csv": {"schema": {"type": "string"}}}
+    operation: dict[str, Any] = {
+        "operationId": route.name,
+        "summary": route.summary,
+        "tags": ["catalogue"],
+        "parameters": [
+            {"name": name, "in": "query", "required": False, "schema": schema}
+            for name, schema in route.query.items()
+        ],
+        "responses": {
+            str(route.status): {
+                "description": "done",
+                "headers": dict(_REQUEST_ID),
+                "content": _json(route.answer.__name__) if route.answer else text,
+            },
+            **{str(each): _error(each, by_status[each]) for each in sorted(by_status)},
+        },
+        "security": [{"bearer": []}, {"cookie": []}],
+    }
+    if route.takes:
+        binary = {"schema": {"type": "string", "format": "binary"}}
+        operation["requestBody"] = {
+            "required": True,
+            "description": route.size,
+            "content": dict.fromkeys(route.takes, binary),
+        }
+    return operation
+
+
+def _parameter(
+    name: str, place: str, fields: dict[str, Any], argument: str
+) -> dict[str, Any]:
+    schema = _form(argument, fields)
+    schema = schema.get("anyOf", [schema])[0]  # A null is one that is left out.
+    return {
+        "name": name,
+        "in": place,
+        "required": place == "path",
+        "schema": {"type": "string", **schema},
+    }
+
+
+def _whole(schema: Any, forms: dict[str, Any]) -> Any:
+    """Put the schemas that are referred to in place of their names."""
+    if isinstance(schema, list):
+        return [_whole(each, forms) for each in schema]
+    if not isinstance(schema, dict):
+        return schema
+    if "$ref" in schema:
+        found = {**forms[schema["$ref"]], **schema}
+        del found["$ref"]
+        return _whole(found, forms)
+    return {name: _whole(each, forms) for name, each in schema.items()}
+
+
+def _form(name: str, fields: dict[str, Any]) -> dict[str, Any]:
+    schema = dict(_FORMS.get(name, fields["properties"][name]))
+    _tidy(schema)
+    return schema
+
+
+def _body(route: Route, fields: dict[str, Any]) -> dict[str, Any]:
+    required = [name for name in fields["required"] if name in route.in_body]
+    schema: dict[str, Any] = {
+        "type": "object",
+        "properties": {name: _form(name, fields) for name in route.in_body},
+        "required": required,
+        "additionalProperties": False,
+    }
+    if route.method == "PATCH":
+        # Any of them may be left out, but not all.
+        schema["anyOf"] = [
+            {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
+            for name in route.in_body
+        ]
+    return {
+        "required": bool(required) or "anyOf" in schema,
+        "description": f"at most {HTTP_BODY_BYTES_MAX} bytes",
+        "content": {"application/json": {"schema": schema}},
+    }
+
+
+def _responses(route: Route) -> dict[str, Any]:
+    success: dict[str, Any] = {"description": "done", "headers": dict(_REQUEST_ID)}
+    if route.call.answer is not None:
+        success["content"] = _json(route.call.answer.__name__)
+    if route.call.name in ("login", "logout"):
+        success["headers"]["Set-Cookie"] = {"schema": {"type": "string"}}
+    codes = {*_ANY, *route.call.refusals}
+    if route.in_path:
+        codes.add("not_found")  # What stands there may make it another path.
+    # Some is for everybody, and all of it for the staff.
+    if route.call.asker != "anyone" or "all" in route.call.arguments.__struct_fields__:
+        codes.add("unauthenticated")
+    if route.is_write:
+        codes.add("too_large")
+    by_status: dict[int, list[str]] = {}
+    for code in sorted(codes):
+        by_status.setdefault(STATUS_OF[code], []).append(code)
+    if route.is_write:
+        by_status[415] = ["bad_request"]
+    return {
+        str(route.status): success,
+        **{str(each): _error(each, by_status[each]) for each in sorted(by_status)},
+    }
+
+
+def _error(status: int, codes: list[str]) -> dict[str, Any]:
+    retry = _RETRY_AFTER if status in (429, 503) else {}
+    return {
+        "description": " or ".join(codes),
+        "headers": {**_REQUEST_ID, **retry},
+        "content": _json(Error.__name__),
+    }
+
+
+def _json(schema: str) -> dict[str, Any]:
+    return {"application/json": {"schema": {"$ref": f"{_SCHEMAS}{schema}"}}}
+
+
+def _self_description() -> dict[str, Any]:
+    return {
+        "operationId": "describe",
+        "summary": "This description",
+        "tags": ["openapi.json"],
+        "responses": {
+            "200": {
+                "description": "OpenAPI 3.1",
+                "headers": dict(_REQUEST_ID),
+                "content": {"application/json": {"schema": {"type": "object"}}},
+            }
+        },
+    }
+
+
+def _tidy(schema: Any) -> None:
+    """Patterns as ECMA has them; of a docstring its first paragraph."""
+    if isinstance(schema, list):
+        for each in schema:
+            _tidy(each)
+    elif isinstance(schema, dict):
+        pattern, said = schema.get("pattern"), schema.get("description")
+        if isinstance(pattern, str):
+            schema["pattern"] = re.sub(r"^\\A(.*)\\Z$", r"^\1$", pattern)
+        if isinstance(said, str):
+            schema["description"] = re.sub(r"\s+", " ", said.split("\n\n")[0])
+        for each in schema.values():
+            _tidy(each)

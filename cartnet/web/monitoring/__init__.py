@@ -1,0 +1,15 @@
+"""Health checks, metrics and the cluster page's data.
+
+Read in this order::
+
+    endpoints.py    /healthz, /readyz and /metrics
+    metrics.py      the Prometheus metrics
+    observer.py     polls all replicas
+    report.py       the state of the cluster at one moment
+    groups.py       summarises the replicas of one group
+    upkeep.py       the state of backups and certificates
+    stock_check.py  whether stock is conserved
+    load.py         this console's call rate and latency
+    timeline.py     derives events from consecutive reports
+    history.py      stores charts and events in files
+"""

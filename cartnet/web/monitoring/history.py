@@ -1,0 +1,156 @@
+"""What charts and timeline have shown, kept in files of bounded size.
+
+Each is lines of JSON that are only appended: one that a crash has cut is skipped.
+"""
+
+from __future__ import annotations
+
+import heapq
+from collections import defaultdict
+from contextlib import suppress
+from itertools import groupby, takewhile
+from statistics import fmean
+from typing import TYPE_CHECKING, TypeVar
+
+import msgspec
+
+from cartnet.base.limits import (
+    HISTORY_EVENTS_BYTES_MAX,
+    HISTORY_EVENTS_MAX,
+    HISTORY_ITEMS_MAX,
+    HISTORY_SAMPLE_SECONDS,
+    HISTORY_SAMPLES_BYTES_MAX,
+    HISTORY_SAMPLES_MAX,
+)
+from cartnet.base.logs.log_file import LogFile
+from cartnet.web.monitoring.report import Event, Past, Sample
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator, Mapping
+    from pathlib import Path
+
+    from cartnet.web.monitoring.report import ClusterReport
+
+T = TypeVar("T")
+
+
+class History:
+    """One console's past."""
+
+    def __init__(
+        self, folder: Path, name: str, stock: Callable[[], Mapping[str, int]]
+    ) -> None:
+        """
+        :param name: tells this console from others with the same folder.
+        :param stock: gives that of all items now, by id.
+        :raises OSError: a file cannot be opened.
+        """
+        self._samples = LogFile(
+            folder / f"charts-{name}.jsonl", HISTORY_SAMPLES_BYTES_MAX
+        )
+        self._events = LogFile(
+            folder / f"timeline-{name}.jsonl", HISTORY_EVENTS_BYTES_MAX
+        )
+        self._stock = stock
+        self._closed = False
+        self._looks: list[dict[str, float]] = []
+        self._began = self._looked_at = float("-inf")
+
+    def looked(self, report: ClusterReport) -> None:
+        """Take in how the cluster is; the looks of a minute become one sample."""
+        if not 0 <= report.at - self._looked_at < HISTORY_SAMPLE_SECONDS:
+            # The first look, or the clock was set: the time between is unknown.
+            self._write_sample()
+            self._began = report.at
+        self._looked_at = report.at
+        self._looks.append(_values(report))
+        if report.at - self._began >= HISTORY_SAMPLE_SECONDS:
+            self._write_sample()
+
+    def happened(self, event: Event) -> None:
+        """Keep an event, in place of what was known of it."""
+        if not self._closed:  # What an operator has begun may end after the console.
+            _append(self._events, event)
+
+    def close(self) -> None:
+        """Keep the minute that has begun; nothing may be taken in after."""
+        self._write_sample()
+        self._closed = True
+        self._samples.close()
+        self._events.close()
+
+    def events(self) -> list[Event]:
+        """Read the newest events, oldest first."""
+        found: dict[int, Event] = {}
+        for event in _newest_first(self._events, Event):
+            found.setdefault(event.id, event)
+            if len(found) == HISTORY_EVENTS_MAX:
+                break
+        return [found[each] for each in sorted(found)]
+
+    def read(self, now: float, seconds: int) -> Past:
+        """Read the ``seconds`` before ``now``; any thread may."""
+        since, step = now - seconds, seconds / HISTORY_SAMPLES_MAX
+        newest = _newest_first(self._samples, Sample)
+        within = takewhile(lambda each: each.until > since, newest)
+        found = sorted((s for s in within if s.at < now), key=lambda each: each.at)
+        samples = []
+        for _, group in groupby(found, lambda each: max(each.at - since, 0) // step):
+            some = list(group)
+            values = _merged(each.values for each in some)
+            samples.append(Sample(some[0].at, some[-1].until, values, some[-1].stock))
+        return Past(samples, [each for each in self.events() if each.at >= since])
+
+    def _write_sample(self) -> None:
+        if not self._looks:
+            return
+        stock = self._stock()
+        lowest = heapq.nsmallest(
+            HISTORY_ITEMS_MAX, stock, lambda id_: (stock[id_], id_)
+        )
+        kept = {item: stock[item] for item in lowest}
+        if stock:
+            kept[""] = sum(stock.values())
+        sample = Sample(self._began, self._looked_at, _merged(self._looks), kept)
+        _append(self._samples, sample)
+        self._began, self._looks = self._looked_at, []
+
+
+def _values(report: ClusterReport) -> dict[str, float]:
+    load = report.load
+    values: dict[str, float | None] = {
+        "requests": load.requests_per_second,
+        "errors": load.errors_per_second,
+        "p50": load.p50_ms,
+        "p99": load.p99_ms,
+    }
+    for group in report.groups:
+        lags = [each.lag for each in report.replicas if each.group == group.name]
+        worst = max((lag for lag in lags if lag is not None), default=None)
+        values[f"writes {group.name}"] = group.writes_per_second
+        values[f"lag {group.name}"] = worst
+    return {name: value for name, value in values.items() if value is not None}
+
+
+def _merged(looks: Iterable[Mapping[str, float]]) -> dict[str, float]:
+    """The mean of each value; of those that tell of the worst, the worst."""
+    seen = defaultdict(list)
+    for look in looks:
+        for name, value in look.items():
+            seen[name].append(value)
+    return {
+        name: max(each) if name.startswith(("p99", "lag")) else round(fmean(each), 3)
+        for name, each in seen.items()
+    }
+
+
+def _append(file: LogFile, record: msgspec.Struct) -> None:
+    # A line begins with its break, so that one that was cut spoils no other.
+    file.write(f"\n{msgspec.json.encode(record).decode()}")
+
+
+def _newest_first(file: LogFile, kind: type[T]) -> Iterator[T]:
+    decode = msgspec.json.Decoder(kind).decode
+    for line in file.newest_first():
+        with suppress(msgspec.MsgspecError, UnicodeDecodeError):
+            yield decode(line)

@@ -1,0 +1,64 @@
+"""Merges what all processes report about their backups and certificates."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.web.monitoring.report import BackupReport
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from cartnet.replication.replica.status import BackupStatus, CertificateStatus
+
+BACKUP_GRACE_SECONDS: Final = 3600
+"""How long after it is due a backup counts as overdue, since making one takes time."""
+
+
+def merge_backups(
+    reported: Iterable[tuple[str, BackupStatus | None]], now: float
+) -> BackupReport | None:
+    """Return the newest good backup of any host, and every host's problems.
+
+    :param reported: pairs of who reports, a replica or ``console``, and their status.
+    :param now: in Unix seconds.
+    """
+    # The replicas of one process all report the same: name only the first.
+    reporters: dict[BackupStatus, str] = {}
+    for name, status in reported:
+        if status is not None:
+            reporters.setdefault(status, name)
+    if not reporters:
+        return None
+    newest = max(reporters, key=lambda each: each.last_good_at or 0)
+    age = None if newest.last_good_at is None else max(0, now - newest.last_good_at)
+    warnings: dict[str, str] = {}
+    for status, name in reporters.items():
+        for warning in status.warnings:
+            warnings.setdefault(warning, name)
+    return BackupReport(
+        last_good_at=newest.last_good_at,
+        last_good_file=newest.last_good_file,
+        last_good_by=None if age is None else reporters[newest],
+        age_seconds=None if age is None else int(age),
+        overdue=age is None or age > newest.interval_seconds + BACKUP_GRACE_SECONDS,
+        failures=tuple(
+            f"{status.failure} (host of {name})"
+            for status, name in reporters.items()
+            if status.failure is not None
+        ),
+        warnings=tuple(f"{text} (host of {name})" for text, name in warnings.items()),
+    )
+
+
+def merge_certificates(
+    reported: Iterable[CertificateStatus],
+) -> tuple[CertificateStatus, ...]:
+    """Return each certificate once, the first to expire first.
+
+    If hosts have different certificates under one name, the earlier expiry counts.
+    """
+    merged: dict[tuple[str, str], CertificateStatus] = {}
+    for each in sorted(reported, key=lambda each: (each.expires_at, each.name)):
+        merged.setdefault((each.kind, each.name), each)
+    return tuple(merged.values())

@@ -1,0 +1,96 @@
+"""What ``[shop]`` says."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from textwrap import dedent
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.config.configuration import parse
+from cartnet.config.printer import to_ini
+from cartnet.config.sections import ConfigurationError
+from cartnet.shop.pricing.currencies import Currency, written
+from tests.config.test_configuration import GROUPS
+
+WHOLE = """
+[console]
+pictures = /srv/pictures
+[shop]
+name = Käserei Muster
+currency = CHF
+address =
+    Käserei Muster
+    Dorfstrasse 1, 3000 Bern
+pages =
+    Imprint https://shop.example/imprint
+    Terms and conditions https://shop.example/terms
+accept = Terms and conditions
+guests = no
+unpaid_pieces = 5
+tax = 2,6
+"""
+
+
+class ShopTests(SynchronousTestCase):
+    """Read, and said again by ``cartnet config``."""
+
+    def test_whole(self) -> None:
+        """All that a shop says of itself is there, and is written as it was read."""
+        configuration = parse(GROUPS + WHOLE, "x.ini")
+        shop = configuration.shop
+
+        self.assertEqual(shop.address, "Käserei Muster\nDorfstrasse 1, 3000 Bern")
+        self.assertEqual(shop.accept, "Terms and conditions")
+        self.assertEqual(dict(shop.pages)["Imprint"], "https://shop.example/imprint")
+        self.assertFalse(shop.guests)
+        self.assertEqual((shop.currency, shop.decimals), ("CHF", 2))
+        self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
+
+    def test_decimals(self) -> None:
+        """They follow from the currency, unless the shop says otherwise."""
+        for text, amount in (
+            ("", "0.05"),
+            ("currency = JPY", "JPY 5"),
+            ("currency = KWD", "KWD 0.005"),
+            ("currency = IDR\ndecimals = 0", "IDR 5"),
+        ):
+            shop = parse(f"{GROUPS}[shop]\n{text}", "x.ini").shop
+            self.assertEqual(Currency(shop.currency, shop.decimals).format(5), amount)
+        self.assertEqual(written(1_005, 2, ","), "10,05")
+
+    def test_decimals_that_depend_on_the_shop(self) -> None:
+        """``cartnet config`` must not print decimals that may be wrong."""
+        configuration = parse(f"{GROUPS}[shop]\ncurrency = RWF", "x.ini")
+        self.assertIsNone(configuration.shop.decimals)
+        self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
+
+    def test_payment_warnings(self) -> None:
+        """Settings with which customers cannot pay get a warning."""
+        for text, says in (
+            ("payment_text = IBAN", "payment = outside"),
+            ("payment_url = https://pay.example/", "payment = outside"),
+            ("payment_text = IBAN\npayment = outside", "after 30 minutes"),
+        ):
+            (warning,) = parse(f"{GROUPS}[shop]\n{text}", "x.ini").warnings
+            self.assertIn(says, warning)
+
+    def test_readme_shop_can_be_paid(self) -> None:
+        readme = (Path(__file__).parents[2] / "README.md").read_text()
+        section = re.search(r"(?ms)^ *\[shop\]$.*?(?=^ *```)", readme)[0]
+        configuration = parse(GROUPS + dedent(section), "x.ini")
+        self.assertFalse(configuration.warnings)
+        self.assertGreater(configuration.shop.terms.payment_seconds, 7 * 24 * 3600)
+
+    def test_refusals(self) -> None:
+        """What is of no use is refused, with what would be."""
+        for text, says in (
+            ("currency = Franken", "such as CHF"),
+            ("pages = Imprint", "lines such as"),
+            ("accept = Terms", "one of the pages"),
+            ("decimals = 5", "from 0 to 4"),
+        ):
+            with self.assertRaises(ConfigurationError) as raised:
+                parse(f"{GROUPS}[shop]\n{text}", "x.ini")
+            self.assertIn(says, str(raised.exception))

@@ -1,0 +1,101 @@
+"""Replies as text for a person."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base import versions
+from cartnet.ops.admin.format import detailed, listed
+from cartnet.replication.replica.status import Status
+
+
+class StoppedTests(SynchronousTestCase):
+    """A group that serves nobody, though one of its replicas has the office."""
+
+    def setUp(self) -> None:
+        self.leader = Status(
+            *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1),
+            stopped="tables differ",
+            speaks=versions.NEWEST,
+        )
+
+    def test_listed(self) -> None:
+        """The list says so behind each of its replicas that knows."""
+        dead = Status("it1", "10.0.0.1:7106", "it", "dead")
+
+        self.assertEqual(
+            listed([self.leader, dead]),
+            [
+                "it0  10.0.0.1:7105  alive  leader"
+                "  term=1 commit=0 applied=0  stopped  version=2",
+                "it1  10.0.0.1:7106  dead   -",
+            ],
+        )
+
+    def test_detailed(self) -> None:
+        """A replica's status says why."""
+        self.assertEqual(detailed(self.leader)[-1], "  stopped: tables differ")
+
+
+class AheadTests(SynchronousTestCase):
+    def test_detailed(self) -> None:
+        """A leader's status says how far log time has parted from the clocks."""
+        leader = Status(
+            *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1), ahead_seconds=90_000
+        )
+        self.assertIn("  log time is 90000 s ahead of the clocks", detailed(leader))
+
+
+class UpgradeTests(SynchronousTestCase):
+    """A leader that cannot have its group speak the newest version yet."""
+
+    def test_awaited(self) -> None:
+        """The list names whom it waits for, the status why."""
+        awaited = {"it1": "not connected", "it2": "speaks version 2"}
+        leader = Status(
+            *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1), awaited=awaited
+        )
+
+        (line,) = listed([leader])
+        self.assertTrue(line.endswith("version=2  waits for it1 it2"), line)
+
+        lines = detailed(leader)
+        self.assertIn("  waits for it1: not connected", lines)
+        self.assertIn("  waits for it2: speaks version 2", lines)
+
+    def test_reading_its_file(self) -> None:
+        """Before a replica has read its file nothing is said of its release."""
+        (line,) = listed([Status("s1r0", "127.0.0.1:1", "s1", "alive")])
+        self.assertTrue(line.endswith("term=0 commit=0 applied=0"), line)
+
+    def test_older_leader(self) -> None:
+        """A leader that knows no newer version is named for what it is."""
+        older = Status("it0", "10.0.0.1:7105", "it", "alive", "leader", 1)
+
+        (line,) = listed([older])
+
+        self.assertTrue(line.endswith("version=2  older release"), line)
+
+
+class FrontTests(SynchronousTestCase):
+    """A balancer whose shop a database has."""
+
+    def test_shown(self) -> None:
+        """There is nothing to tell of a log."""
+        front = Status(
+            *("lb0", "10.0.0.1:8005", "lb", "alive", "leader"), speaks=versions.NEWEST
+        )
+
+        self.assertEqual(
+            listed([front]), ["lb0  10.0.0.1:8005  alive  the database answers"]
+        )
+        cut_off = replace(front, role="candidate")
+        self.assertEqual(
+            listed([cut_off]),
+            ["lb0  10.0.0.1:8005  alive  the database does not answer"],
+        )
+        self.assertEqual(
+            detailed(front)[1:],
+            ["  the database answers", "  up 0 s, connections=0"],
+        )

@@ -1,0 +1,232 @@
+"""Scheduled backups: when they are made, which are deleted, and what is reported."""
+
+from __future__ import annotations
+
+import os
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any, cast
+from unittest.mock import patch
+
+import msgspec
+from twisted.internet.defer import Deferred, fail, succeed
+from twisted.internet.task import Clock
+from twisted.logger import Logger
+from twisted.python.failure import Failure
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base import versions
+from cartnet.config.configuration import Backups, Configuration
+from cartnet.ops.backups import schedule
+from cartnet.replication.replica.status import BackupStatus
+from cartnet.tools.backup.archive import Writer, written
+from tests.shop.memory import counting_bytes, memory_seams
+from tests.verification.offline.cluster_files import topology
+
+HOUR = 3600
+DAY = 24 * HOUR
+
+
+class ScheduleTests(SynchronousTestCase):
+    """The backup command is replaced by one that writes only the groups' ids."""
+
+    def setUp(self) -> None:
+        self.folder = Path(self.mktemp())
+        self.clock = Clock()
+        self.clock.advance(1_000 * DAY)
+        self.seams = memory_seams(self.clock, counting_bytes())
+        self.events: list[Any] = []
+        self.ids = {group.name: f"first-{group.name}" for group in topology().groups}
+        self.outcome: Deferred[Any] | None = None
+        self.schedule = schedule.Schedule(
+            Configuration(topology(), backups=Backups(self.folder, 24, 2)),
+            None,
+            self.seams,
+            Logger(observer=cast("Any", self.events.append)),
+        )
+        patched = patch.object(schedule, "getProcessOutputAndValue", self.run_command)
+        patched.start()
+        self.addCleanup(patched.stop)
+        self.addCleanup(self.schedule.stop)
+        self.task = self.schedule.leader_task()
+        self.schedule.start(cast("Any", self))
+
+    def call(self, *_: Any, **__: Any) -> Deferred[bytes]:
+        """Answer as the inventory."""
+        return succeed(msgspec.json.encode({"feed": self.ids["it"], "parts": []}))
+
+    def run_command(self, _: str, command: list[str], **__: Any) -> Deferred[Any]:
+        self.assertIn("--with-credentials", command)
+        outcome, self.outcome = self.outcome, None
+        if outcome is not None:
+            return outcome
+        self.write(Path(command[-1]), self.seams.wall())
+        return succeed((b"", b"", 0))
+
+    def write(self, file: Path, at: float) -> Path:
+        self.folder.mkdir(exist_ok=True)
+        with written(file) as archive:
+            writer = Writer(archive, credentials=True)
+            for group in topology().groups:
+                row = [1, self.ids[group.name], 0, versions.NEWEST, 0]
+                writer.write([("machine", [row])], group.kind)
+                writer.end(group, 1, versions.NEWEST)
+            writer.finish("demo", int(at))
+        os.utime(file, (at, at))
+        return file
+
+    def write_dated(self, seconds_ahead: float) -> Path:
+        at = self.seams.wall() + seconds_ahead
+        name = f"cartnet-{datetime.fromtimestamp(at, UTC):%Y%m%d-%H%M%S}.backup"
+        return self.write(self.folder / name, at)
+
+    def files(self) -> list[Path]:
+        return sorted(self.folder.glob("*"))
+
+    def status(self) -> BackupStatus:
+        status = self.schedule.status()
+        assert status is not None
+        return status
+
+    def pass_days(self, days: int) -> None:
+        self.clock.pump([float(HOUR)] * 24 * days)
+
+    def test_each_day(self) -> None:
+        """There is one backup a day, whoever leads, and the oldest are deleted."""
+        self.task.led()
+        [first] = self.files()
+        self.task.deposed()
+        self.task.led()
+        self.assertEqual(self.files(), [first])
+
+        self.pass_days(3)
+
+        self.assertEqual(len(self.files()), 2)
+        self.assertFalse(first.exists())
+        self.assertEqual(self.status().last_good_file, str(self.files()[-1]))
+        self.assertEqual(self.status().warnings, ())
+
+    def test_follower(self) -> None:
+        """A process that does not lead makes no backup, but reports those it has."""
+        old = self.write_dated(-3 * DAY)
+
+        self.pass_days(1)
+
+        self.assertEqual(self.files(), [old])
+        self.assertEqual(self.status().last_good_at, old.stat().st_mtime)
+
+    def test_handover_within_the_process(self) -> None:
+        """The old leader may step down after the new one has begun."""
+        self.task.led()
+        self.schedule.leader_task().led()
+        self.task.deposed()
+
+        self.pass_days(1)
+
+        self.assertEqual(len(self.files()), 2)
+
+    def test_failure(self) -> None:
+        """A failure is logged and reported until the next attempt succeeds."""
+        self.outcome = succeed((b"", b"cartnet: waiting\ncartnet: disk full\n", 1))
+        self.task.led()
+        self.assertEqual(self.events[-1]["why"], "disk full")
+        self.assertEqual(self.status().failure, "disk full")
+
+        self.clock.advance(schedule.CHECK_SECONDS)
+
+        self.assertEqual((len(self.files()), self.status().failure), (1, None))
+
+    def test_killed(self) -> None:
+        """A command that is killed does not end the schedule."""
+        self.outcome = fail(Failure(cast("Any", (b"", b"", 9))))
+        self.task.led()
+        self.assertIn("killed by signal 9", str(self.status().failure))
+
+        self.clock.advance(schedule.CHECK_SECONDS)
+
+        self.assertEqual(len(self.files()), 1)
+
+    def test_unusable_folder(self) -> None:
+        self.folder.write_text("a file")
+
+        self.task.led()
+
+        self.assertEqual(self.status().failure, f"{self.folder}: Not a directory")
+
+    def test_future_file(self) -> None:
+        """A file dated in the future neither stops backups nor counts for ``keep``."""
+        future = self.write_dated(400 * DAY)
+
+        self.task.led()
+        self.pass_days(3)
+
+        self.assertEqual(len(self.files()), 3)
+        self.assertEqual(self.status().last_good_at, self.seams.wall())
+        [warning] = self.status().warnings
+        self.assertRegex(warning, f"^{future.name} .* dated in the future")
+
+    def test_future_modification_time(self) -> None:
+        """A modification time in the future does not make an old backup look new."""
+        old = self.write_dated(-2 * DAY)
+        os.utime(old, (0, self.seams.wall() + 400 * DAY))
+
+        self.task.led()
+
+        self.assertEqual(len(self.files()), 2)
+
+    def test_lagging_file_server(self) -> None:
+        """An old modification time does not make a new backup look due."""
+        new = self.write_dated(-60)
+        os.utime(new, (0, self.seams.wall() - 2 * DAY))
+
+        self.task.led()
+
+        self.assertEqual(self.files(), [new])
+
+    def test_lost_data(self) -> None:
+        """Backups of an empty shop never displace those of the real one, even if only
+        one group lost its data."""
+        self.task.led()
+        for lost in (["s1"], list(self.ids)):
+            self.pass_days(3)
+            before = self.files()
+            self.ids |= {name: f"{self.ids[name]}-anew" for name in lost}
+
+            self.pass_days(5)
+
+            self.assertEqual(self.files()[:-2], before)
+            self.assertRegex(self.status().warnings[0], "loss of the shop's data")
+
+    def test_data_returns(self) -> None:
+        """A backup of the empty shop is not the real shop's last good backup."""
+        real, ids = self.write_dated(-HOUR), self.ids
+        self.ids = dict.fromkeys(ids, "empty")
+        self.task.led()
+        self.ids = ids
+
+        self.clock.advance(schedule.CHECK_SECONDS)
+
+        self.assertEqual(len(self.files()), 2)
+        self.assertEqual(self.status().last_good_file, str(real))
+
+    def test_other_files(self) -> None:
+        """Damaged backups and files with other names are kept and never count."""
+        damaged = self.write_dated(-HOUR)
+        damaged.write_bytes(damaged.read_bytes()[:-40])
+        manual = self.write(self.folder / "cartnet-0-manual.backup", 0)
+
+        self.task.led()
+        self.pass_days(3)
+
+        self.assertEqual(self.files()[:2], [manual, damaged])
+        self.assertEqual(len(self.files()), 4)
+        [warning] = self.status().warnings
+        self.assertRegex(warning, f"^{damaged.name} .* damaged")
+
+    def test_abandoned_file(self) -> None:
+        """A half-written file of a killed command does not stay for ever."""
+        part = self.write(self.folder / ".cartnet-19700101-000000.backup.part", 0)
+
+        self.task.led()
+
+        self.assertFalse(part.exists())

@@ -1,0 +1,24 @@
+"""What the tests of this folder are given."""
+
+from __future__ import annotations
+
+import itertools
+from pathlib import Path
+
+import pytest
+
+from tests.postgres.moving import MovingShop
+from tests.postgres.server import Server
+
+_NUMBERS = itertools.count()
+
+
+@pytest.fixture
+def engine(server: Server) -> str:
+    """The address of an empty database."""
+    return server.database(f"test{next(_NUMBERS)}")
+
+
+@pytest.fixture
+def shop(tmp_path: Path, engine: str) -> MovingShop:
+    return MovingShop(tmp_path, engine)

@@ -1,0 +1,69 @@
+"""A shop that moves from files into a database, and back."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import psycopg
+
+from cartnet.config.configuration import Configuration
+from cartnet.replication.cluster.topology import Topology
+from cartnet.tools.backup.copy import into_database, into_files
+from cartnet.verification.offline import check
+from tests.replication.storage.doubles import sqlite
+from tests.verification.offline.cluster_files import ClusterFiles, topology
+
+
+class MovingShop:
+    """A stopped cluster's files, a database, and a place for files made from that.
+
+    :ivar at: what is done once, when the copy says that it has come to a step.
+    """
+
+    def __init__(self, folder: Path, engine: str) -> None:
+        self.engine = engine
+        self.here = Configuration(topology(), data=folder / "here")
+        self.back = Configuration(topology(), data=folder / "back")
+        self.here.data.mkdir()
+        self.files = ClusterFiles(self.here.data)
+        self.at: dict[str, Callable[[], object]] = {}
+
+    def copy(self) -> str:
+        """Copy the files into the database."""
+        return into_database(self.here, self.engine, self._progress)
+
+    def copy_back(self) -> str:
+        """Make files from the database, of which nothing may be wrong."""
+        copied = into_files(self.back, self.engine, self._progress, os.urandom)
+        report = check.run(self.back, self._progress)
+        assert report.clean, "\n".join(report.lines())
+        return copied
+
+    def file(self, replica: str) -> Path:
+        return self.here.data / f"{replica}.db"
+
+    def edit(self, group: str, *statements: str) -> None:
+        """Change a group's files as any other program does."""
+        for name in topology().group(group).names:
+            with closing(sqlite.connect(self.file(name))) as file:
+                for statement in statements:
+                    file.execute(statement)
+                file.commit()
+
+    def configure(self, cluster: str, *groups: str) -> None:
+        """Have the configuration name another cluster, or fewer groups."""
+        named = tuple(topology().group(name) for name in groups)
+        self.here = replace(self.here, topology=Topology(cluster, named))
+
+    def _progress(self, step: str) -> None:
+        self.at.pop(step, lambda: None)()
+
+    def sql(self, query: str) -> list[tuple[Any, ...]]:
+        with psycopg.connect(self.engine, autocommit=True) as connection:
+            done = connection.execute(query.encode())
+            return done.fetchall() if done.description else []

@@ -1,0 +1,107 @@
+"""A shop in a database, as one process has it; several may have the same."""
+
+from __future__ import annotations
+
+from itertools import count
+from types import SimpleNamespace
+from typing import Any
+
+from twisted.internet import reactor
+from twisted.internet.threads import deferToThread
+from twisted.logger import Logger
+
+from cartnet.config.shop import Terms
+from cartnet.postgres import schema
+from cartnet.postgres.connections import Connections
+from cartnet.postgres.store import DatabaseStore
+from cartnet.replication.cluster.topology import Topology, group_of_addresses
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.machines import commands
+from cartnet.shop.machines.results import Order
+
+TOPOLOGY = Topology(
+    "shop",
+    (
+        group_of_addresses("lb", "balancer", ("127.0.0.1:1",)),
+        group_of_addresses("s1", "shard", ("127.0.0.1:2",)),
+        group_of_addresses("s2", "shard", ("127.0.0.1:3",)),
+        group_of_addresses("it", "inventory", ("127.0.0.1:4",)),
+    ),
+)
+
+
+class Shop:
+    """Two shards and the inventory.
+
+    :ivar groups: what does a group's commands, by its name.
+    :ivar changed: the groups that were said to have changed, in turn.
+    """
+
+    def __init__(self, engine: str, terms: Terms) -> None:
+        self.connections = Connections(reactor, deferToThread, engine)
+        self.changed: list[str] = []
+        self._names = count()
+        seams: Any = SimpleNamespace(clock=reactor)
+        self.groups = {
+            group.name: DatabaseStore(
+                "here",
+                group,
+                TOPOLOGY,
+                self.connections,
+                seams,
+                30.0,
+                lambda changed: self.changed.append(changed.name),
+                Logger(),
+                terms,
+            )
+            for group in TOPOLOGY.groups
+        }
+
+    async def open(self) -> None:
+        """Make the tables, and what a new shop holds, where that is missing."""
+        await self.connections.prepare(
+            lambda connection: schema.create(TOPOLOGY, connection)
+        )
+        for name, store in self.groups.items():
+            await store.propose(commands.Found(f"{name}id"))
+
+    async def shopper(self, shard: str = "s1") -> Shopper:
+        """Let somebody in who has no account yet."""
+        name = f"user{id(self)}-{next(self._names)}"
+        store = self.groups[shard]
+        await store.propose(commands.CreateAccount(name, "hash", None))
+        await store.propose(commands.OpenSession(name, "hash", f"session of {name}"))
+        return Shopper(store, f"session of {name}")
+
+    def wait(self, seconds: int) -> None:
+        """Go on so much later, by this process's clock."""
+        now = self.connections.now
+        self.connections.now = lambda: now() + seconds  # type: ignore[method-assign]
+
+    async def stock(self, item: str) -> int:
+        """So much can be sold of an item."""
+        found = await self.groups["it"].read(
+            lambda tables: catalogue.find(tables, item)
+        )
+        assert found is not None
+        return found.stock
+
+
+class Shopper:
+    """Who is logged in."""
+
+    def __init__(self, store: DatabaseStore, session: str) -> None:
+        self.store, self.session = store, session
+
+    async def add(self, item: str = "A", quantity: int = 1) -> None:
+        command = commands.AddToCart(self.session, None, item, quantity)
+        await self.store.propose(command)
+
+    async def order(self, item: str = "A", quantity: int = 1) -> Order:
+        """Buy an item."""
+        await self.add(item, quantity)
+        answer = await self.store.propose(
+            commands.BeginCheckout(self.session, None, None, decimals=2)
+        )
+        assert isinstance(answer, Order), answer
+        return answer

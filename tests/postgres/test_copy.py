@@ -1,0 +1,390 @@
+"""What a copy of a whole shop has, and what is refused; on files made by hand."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import psycopg
+import pytest
+
+from cartnet.ops.errors import ToolError
+from cartnet.postgres import schema
+from cartnet.replication.objects.layout import TABLES
+from cartnet.replication.storage.lock import FileLock
+from cartnet.shop.machines import commands, inventory_commands
+from cartnet.tools.backup import backup, restore
+from cartnet.tools.backup import copy as copying
+from cartnet.tools.main import main
+from cartnet.verification.offline import check
+from tests.postgres.moving import MovingShop
+from tests.replication.storage.doubles import sqlite
+from tests.system.clusters import free_ports
+from tests.verification.offline.cluster_files import topology
+
+
+def interrupt() -> None:
+    raise KeyboardInterrupt
+
+
+def digests(data: Path, replica: str) -> dict[str, int]:
+    """Of each of a replica's tables that belong to the shop."""
+    with closing(sqlite.connect(data / f"{replica}.db")) as file:
+        names = file.execute("SELECT name FROM sqlite_master").fetchall()
+        return {
+            name: sum(map(TABLES[name].hash, file.execute(f"SELECT * FROM {name}")))
+            for (name,) in names
+            if name in TABLES
+        }
+
+
+# --- What arrives --------------------------------------------------------------------
+
+
+def test_backup(shop: MovingShop, tmp_path: Path) -> None:
+    """A database's backup makes files, and one of files would make a database."""
+    shop.files.close()
+    shop.copy()
+    database = replace(shop.here, engine=shop.engine)
+    file = tmp_path / "shop.backup"
+
+    backup.run(database, file, print, print, credentials=True)
+    made = restore.restore(shop.back, file, print, os.urandom, 2_000_000)
+    shop.sql("DROP SCHEMA lb, s1, s2, it CASCADE")
+    again = restore.restore(database, file, print, os.urandom, 2_000_000)
+
+    assert made == again
+    assert made.startswith("3 users, 3 items, 7 orders\n")
+    report = check.run(shop.back, print)
+    assert report.clean, "\n".join(report.lines())
+    shop.back = replace(shop.back, data=tmp_path / "third")
+    assert shop.copy_back() == made.splitlines()[0]
+
+
+def test_there_and_back(shop: MovingShop) -> None:
+    """All replicas have the tables that there were, but for time and version."""
+    shard = shop.files.groups["s1"]
+    begun = shard.propose(commands.BeginCheckout("session-of-cat", "cut-off", None))
+    taken = shop.files.take("s1", begun)
+    shard.propose(commands.FinishCheckout(begun.order, taken))
+    shop.files.close()
+
+    assert shop.copy() == "3 users, 3 items, 7 orders"
+    assert shop.copy_back() == "3 users, 3 items, 7 orders"
+
+    for group in topology().groups:
+        before = digests(shop.here.data, group.names[0])
+        for name in group.names:
+            after = digests(shop.back.data, name)
+            assert before.pop("machine", None) != after.pop("machine")
+            assert before == after
+
+
+def test_pending_orders(shop: MovingShop) -> None:
+    """Checkouts that were cut off end as the inventory says, or would have said."""
+    files = shop.files
+    taken = files.begin("bob", "s2", None)
+    files.take("s2", taken)
+    files.groups["it"].propose(inventory_commands.SetStock("A", 0))
+    refused = files.begin("ann", "s1", "too late")
+    files.take("s1", refused)
+    files.close()
+
+    shop.copy()
+
+    placed = {order for (order,) in shop.sql("SELECT order_id FROM s1.orders")}
+    assert refused.order not in placed
+    assert len(placed) == 3, "Cat's was never taken, and now there is nothing left"
+    assert (taken.order,) in shop.sql("SELECT order_id FROM s2.orders")
+    assert not shop.sql("SELECT 1 FROM s1.carts WHERE pending IS NOT NULL")
+    ((answer,),) = shop.sql(
+        "SELECT refusal FROM s1.remembered_keys WHERE key = 'too late'"
+    )
+    assert "out_of_stock" in answer
+    assert not shop.sql("SELECT 1 FROM it.refused_takes")
+    shop.copy_back()
+
+
+def test_later_orders(shop: MovingShop) -> None:
+    """A shop that goes on is copied as it was when its shards were.
+
+    What was taken since is in stock again, unless its item has left the catalogue; so
+    Cat's cart, which has that, stays as it is.
+    """
+    files = shop.files
+
+    def go_on() -> None:
+        files.checkout("ann", "s1", "later")
+        remove = inventory_commands.RemoveItem(session=None, key=None, item="B")
+        files.groups["it"].propose(remove)
+
+    shop.at["copying it0"] = go_on
+
+    assert shop.copy() == "3 users, 2 items, 6 orders"
+
+    assert not shop.sql("SELECT 1 FROM s1.orders WHERE key = 'later'")
+    assert shop.sql("SELECT stock FROM it.items WHERE item = 'A'") == [(100 - 6 * 2,)]
+    shop.copy_back()
+    files.close()
+
+
+def test_numbers(shop: MovingShop) -> None:
+    """Whatever comes later has a higher index or revision than all that there is."""
+    shop.files.close()
+    shop.copy()
+
+    shop.copy_back()
+
+    for group in topology().groups:
+        with closing(sqlite.connect(shop.back.data / f"{group.names[0]}.db")) as file:
+            ((index,),) = file.execute("SELECT idx FROM log_base").fetchall()
+        ((drawn,),) = shop.sql(f"SELECT nextval('{group.name}.log_index')")
+        ((revision,),) = shop.sql(f"SELECT revision FROM {group.name}.counters")
+        assert drawn - 1 == revision == index >= shop.files.groups[group.name].index
+
+
+def test_wrong_clocks(shop: MovingShop) -> None:
+    """Log time goes on where it is ahead of the database's clock; dates are right."""
+    ((now,),) = shop.sql("SELECT extract(epoch FROM now())::bigint")
+    command = commands.AddToCart("session-of-bob", None, "C", 1)
+    late = commands.Stamped(int(now) + 1_000_000, command)
+    shop.files.groups["s2"].append(msgspec.json.encode(late))
+    shop.files.close()
+
+    shop.copy()
+
+    ((ahead,),) = shop.sql("SELECT ahead FROM s2.machine")
+    assert 0 <= 1_000_000 - ahead < 600
+    assert shop.sql("SELECT ahead FROM s1.machine") == [(0,)]
+
+
+def test_minority(shop: MovingShop) -> None:
+    """Of three files one may be missing; of the two left one may be damaged."""
+    shop.files.close()
+    for name in ("lb0", "s1r1", "s2r2", "it0"):
+        (shop.here.data / f"{name}.db").unlink()
+    with closing(sqlite.connect(shop.here.data / "s1r0.db")) as file:
+        file.execute("UPDATE cart_lines SET quantity = quantity + 1")
+        file.commit()
+
+    shop.copy()
+
+    shop.copy_back()
+
+
+# --- All or nothing ------------------------------------------------------------------
+
+
+def test_interrupted(shop: MovingShop) -> None:
+    """Whatever ends a copy, the next one finds nothing in its way."""
+    shop.files.close()
+    shop.at["it: takings"] = interrupt
+    with pytest.raises(KeyboardInterrupt):
+        shop.copy()
+    assert not shop.sql("SELECT 1 FROM pg_tables WHERE schemaname = 's1'")
+    shop.copy()
+
+    shop.at["copying it for its replicas"] = interrupt
+    with pytest.raises(KeyboardInterrupt):
+        shop.copy_back()
+    assert not list(shop.back.data.glob("*.db"))
+    assert not list(shop.back.data.glob("copying-*"))
+    shop.copy_back()
+
+
+@pytest.mark.parametrize("arrived", [False, True])
+def test_interrupted_table(
+    shop: MovingShop, arrived: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """So it is among the rows of a table, on their way or as they are read back."""
+    monkeypatch.setattr(copying, "ROWS_BETWEEN_TELLING", 2)
+    step = "s1: sessions, 2 rows"
+
+    def interrupt_here() -> None:
+        """Do so now, or the next time."""
+        if not arrived:
+            interrupt()
+        shop.at[step] = interrupt
+
+    shop.files.close()
+    for copy in (shop.copy, shop.copy_back):
+        shop.at[step] = interrupt_here
+        with pytest.raises(KeyboardInterrupt):
+            copy()
+        assert not shop.at
+        copy()
+
+
+def test_lost_connection(shop: MovingShop) -> None:
+    """A server that ends the connection is quoted, and the next copy is whole."""
+
+    def cut_off() -> None:
+        shop.sql(
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+            " WHERE application_name = 'cartnet copy' AND datname = current_database()"
+        )
+
+    shop.files.close()
+    for copy in (shop.copy, shop.copy_back):
+        shop.at["s1: orders"] = cut_off
+        with pytest.raises(ToolError, match="the database cannot be used: "):
+            copy()
+        copy()
+
+
+def test_early_process(shop: MovingShop) -> None:
+    """A process that starts on the database meanwhile waits for the whole shop."""
+    waited = []
+
+    def start() -> None:
+        with psycopg.connect(shop.engine, autocommit=True) as connection:
+            connection.execute("SET lock_timeout = '50ms'")
+            with pytest.raises(psycopg.errors.LockNotAvailable):
+                schema.create(topology(), connection)
+            waited.append(True)
+
+    shop.files.close()
+    shop.at["it: takings"] = start
+
+    shop.copy()
+
+    assert waited
+
+
+def test_arrival(shop: MovingShop) -> None:
+    """A database that keeps something else than it was sent has no shop afterwards."""
+    shop.files.close()
+    shop.sql("""
+        CREATE FUNCTION one_more() RETURNS trigger LANGUAGE plpgsql AS
+          $$ BEGIN NEW.quantity := NEW.quantity + 1; RETURN NEW; END $$;
+        CREATE FUNCTION arm() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+          IF EXISTS (SELECT 1 FROM pg_event_trigger_ddl_commands()
+                     WHERE object_identity = 's2.cart_lines') THEN
+            CREATE TRIGGER one_more BEFORE INSERT ON s2.cart_lines
+              FOR EACH ROW EXECUTE FUNCTION one_more();
+          END IF; END $$;
+        CREATE EVENT TRIGGER arm ON ddl_command_end WHEN TAG IN ('CREATE TABLE')
+          EXECUTE FUNCTION arm()
+    """)
+
+    with pytest.raises(
+        ToolError, match="s2: cart_lines has not arrived as it was sent"
+    ):
+        shop.copy()
+
+    assert not shop.sql("SELECT 1 FROM pg_tables WHERE schemaname = 's1'")
+
+
+# --- What is refused -----------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("spoil", "says"),
+    [
+        (lambda shop: shop.copy(), "has a shop already, and nothing is overwritten"),
+        (lambda shop: shutil.rmtree(shop.here.data), "has the cluster ever run here?"),
+        (
+            lambda shop: [shop.file(name).unlink() for name in ("s2r0", "s2r1")],
+            "s2: 1 of 3 files are in .*here, and a majority is needed: collect them",
+        ),
+        (
+            lambda shop: shop.configure("other", "lb", "s1", "s2", "it"),
+            "(?s)s1: 0 of 3 .*belongs to replica s1r0 .* in cluster demo, not to",
+        ),
+        (
+            lambda shop: shop.configure("demo", "lb", "s1", "it"),
+            "users live on s2, which the configuration does not name",
+        ),
+        (
+            lambda shop: shop.edit(
+                "lb", "UPDATE machine SET group_id = NULL", "DROP TABLE digest"
+            ),
+            "lb has never served",
+        ),
+        (
+            lambda shop: shop.edit("it", "UPDATE items SET stock = 5 WHERE item = 'A'"),
+            "it: what its files hold cannot be put together",
+        ),
+        (
+            lambda shop: shop.edit(
+                "it",
+                "UPDATE items SET stock = stock - 2 WHERE item = 'A'",
+                "DROP TABLE digest",  # It is counted anew, as if nothing had been.
+            ),
+            "stock is not conserved .*\nitem A: .* 16 are gone, but 14 are sold",
+        ),
+    ],
+)
+def test_unfit_files(
+    shop: MovingShop, spoil: Callable[[MovingShop], Any], says: str
+) -> None:
+    """One line says what is wrong, and the database stays as it was."""
+    shop.files.close()
+    spoil(shop)
+    before = shop.sql("SELECT schemaname, tablename FROM pg_tables ORDER BY 1, 2")
+
+    with pytest.raises(ToolError, match=says):
+        shop.copy()
+
+    query = "SELECT schemaname, tablename FROM pg_tables ORDER BY 1, 2"
+    assert shop.sql(query) == before
+
+
+def test_unfit_places(shop: MovingShop) -> None:
+    """No file is made where one is, or a write-ahead log that SQLite would apply."""
+    shop.files.close()
+    with pytest.raises(ToolError, match="the database has no lb and no s1 and no s2"):
+        shop.copy_back()
+    assert not shop.back.data.exists()
+    shop.copy()
+    shop.back.data.mkdir()
+    for name in ("s1r2.db-wal", "it0.db"):
+        there = shop.back.data / name
+        there.touch()
+        with pytest.raises(ToolError, match=f"{name} is there already"):
+            shop.copy_back()
+        there.unlink()
+    held = FileLock(shop.back.data / "s1r1.db.lock")
+    held.acquire("pid 12 cluster demo replica s1r1")
+    with pytest.raises(ToolError, match="is in use"):
+        shop.copy_back()
+    held.release()
+
+    shop.copy_back()
+
+
+@pytest.mark.parametrize("way", ["--to", "--from"])
+@pytest.mark.parametrize(
+    ("url", "says"),
+    [
+        ("postgresql://shop:secret@[::1/shop", "expected postgresql://USER@HOST"),
+        ("postgresql://shop:secret@127.0.0.1:{port}/shop", "Connection refused"),
+        ("shop.db", "expected postgresql://USER@HOST"),
+        ("", "expected postgresql://USER@HOST"),
+    ],
+)
+def test_unfit_addresses(
+    way: str,
+    url: str,
+    says: str,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """Nobody who looks over a shoulder learns the password."""
+    (port,) = free_ports(1)
+    monkeypatch.chdir(tmp_path)
+
+    status = main(["copy", way, url.format(port=port)])
+
+    said = capsys.readouterr()
+    assert status == 1
+    assert says in said.err
+    assert "secret" not in said.err + said.out
+    assert not list(tmp_path.iterdir())

@@ -1,0 +1,147 @@
+"""What becomes of orders goes on in a copy, there and back."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import msgspec
+import pytest
+
+from cartnet.base import versions
+from cartnet.config.shop import Shop, Terms
+from cartnet.replication.raft.messages import Upgrade
+from cartnet.shop.checkout import messages
+from cartnet.shop.machines import commands, inventory_commands
+from cartnet.shop.machines.results import CheckoutBegun, ReturnBegun
+from tests.postgres.moving import MovingShop
+
+HOUR = 3_600
+
+
+class Handled:
+    """A shop whose orders are numbered, paid, shipped and cancelled."""
+
+    def __init__(self, shop: MovingShop) -> None:
+        self.shop, self.files = shop, shop.files
+        for group in self.files.groups.values():
+            group.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
+
+    def order(self, user: str, shard: str, seconds: int = 0) -> CheckoutBegun:
+        """Order two of A and two of B, to be paid within so many seconds."""
+        terms, begun = Terms(seconds), self.files.begin(user, shard, None)
+        taking = messages.taking(f"id-of-{shard}", begun, 0, terms)
+        decision = self.files.groups["it"].propose(taking)
+        finishing = messages.finishing(begun, decision, terms)
+        self.files.groups[shard].propose(finishing)
+        return begun
+
+    def cancel(self, shard: str, begun: CheckoutBegun, steps: int) -> None:
+        """Cancel an order: the shard begins, the inventory follows, the shard ends."""
+        log = self.files.groups[shard]
+        command = commands.CancelOrder(None, None, begun.order, by="operator")
+        returning = log.propose(command)
+        assert isinstance(returning, ReturnBegun)
+        if steps > 1:
+            self.files.groups["it"].propose(messages.returning(returning))
+        if steps > 2:
+            log.propose(commands.FinishReturn(begun.order))
+
+    def report(self, shard: str, events: int) -> None:
+        command = inventory_commands.PlaceEvents(f"id-of-{shard}", events)
+        self.files.groups["it"].propose(command)
+
+    def stock(self) -> int:
+        """What is left of A, of which a hundred have been there."""
+        ((stock,),) = self.shop.sql("SELECT stock FROM it.items WHERE item = 'A'")
+        return int(stock)
+
+    def places(self) -> list[tuple[str, int]]:
+        """Which event has which place, in turn; each event there is has one."""
+        rows = self.shop.sql("SELECT * FROM it.places ORDER BY place")
+        found = []
+        for place, shard, event, count in rows:
+            assert place == len(found) + count
+            found += [(shard, event - count + n) for n in range(1, count + 1)]
+        events = self.shop.sql(
+            "SELECT 'id-of-s1', number FROM s1.order_events"
+            " UNION ALL SELECT 'id-of-s2', number FROM s2.order_events"
+        )
+        assert sorted(found) == sorted(events)
+        assert self.shop.sql("SELECT places FROM it.order_counts") == [(len(found),)]
+        return found
+
+
+@pytest.fixture
+def handled(shop: MovingShop) -> Handled:
+    return Handled(shop)
+
+
+def test_handled_orders(handled: Handled) -> None:
+    """Holds, numbers and the feed's places survive; what was cancelled is back once."""
+    shop = handled.shop
+    unpaid = handled.order("ann", "s1", HOUR)
+    for steps, (user, shard) in enumerate((("bob", "s2"), ("ann", "s1")) * 2, 1):
+        begun = handled.order(user, shard)
+        if steps < 4:
+            handled.cancel(shard, begun, steps)
+    handled.report("s1", 2)
+    handled.report("s2", 1)
+    shop.files.close()
+    shop.here = replace(shop.here, shop=Shop(terms=Terms(HOUR, shipping=300)))
+
+    shop.copy()
+
+    assert handled.stock() == 100 - 2 * (6 + 1 + 1 + 1), "the first ones, and Cat's"
+    assert handled.places()[:3] == [("id-of-s1", 1), ("id-of-s1", 2), ("id-of-s2", 1)]
+    holds = shop.sql("SELECT log_index FROM s1.holds ORDER BY ends_at")
+    assert holds[0] == (unpaid.index,)
+    (cats,) = shop.sql(
+        "SELECT log_index, status, shipping, number FROM s1.orders"
+        " WHERE username = 'cat'"
+    )
+    assert cats == (holds[1][0], "unpaid", 300, 6)
+    assert not shop.sql("SELECT 1 FROM s2.holds")
+    assert shop.sql("SELECT nextval('it.order_number')") == [(7,)]
+    before = {
+        name: shop.sql(f"SELECT * FROM {name} ORDER BY 1, 2")
+        for name in ("s1.holds", "s2.order_events", "it.places", "it.returns")
+    }
+
+    shop.copy_back()
+
+    shop.here = shop.back
+    shop.sql("DROP SCHEMA lb, s1, s2, it CASCADE")
+    shop.copy()
+    for name, rows in before.items():
+        assert shop.sql(f"SELECT * FROM {name} ORDER BY 1, 2") == rows
+
+
+def test_orders_that_are_handled_meanwhile(handled: Handled) -> None:
+    """Of a shop that goes on, the inventory may know more than the shards' copies do.
+
+    An order that is cancelled there is so in the copy; events that are missing have no
+    place, and those behind them get theirs anew.
+    """
+    shop = handled.shop
+    first, unpaid = handled.order("ann", "s1"), handled.order("bob", "s2", HOUR)
+    handled.report("s1", 1)
+
+    def go_on() -> None:
+        handled.cancel("s1", first, 3)
+        handled.cancel("s2", unpaid, 2)
+        later = handled.order("ann", "s1")
+        handled.report("s1", 3)
+        handled.cancel("s1", later, 2)
+        handled.report("s2", 2)
+
+    shop.at["copying it0"] = go_on
+
+    shop.copy()
+
+    assert handled.stock() == 100 - 2 * (6 + 1), "the first ones, and Cat's"
+    status = "SELECT status FROM {}.orders WHERE log_index = {}"
+    assert shop.sql(status.format("s1", first.index)) == [("cancelled",)]
+    assert shop.sql(status.format("s2", unpaid.index)) == [("cancelled",)]
+    assert handled.places()[0] == ("id-of-s1", 1)
+    shop.copy_back()
+    shop.files.close()

@@ -1,0 +1,211 @@
+"""Nothing is lost or done twice, whatever ends: a process, a connection, the server."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64encode
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from threading import Thread
+from typing import ClassVar
+
+import psycopg
+import pytest
+
+from tests.postgres.server import Server, folder
+from tests.system.clusters import Cluster, free_ports
+from tests.system.shoppers import Crowd
+from tests.system.waiting import eventually
+
+OPERATOR = "the operator's own"
+
+CUT = """
+SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+WHERE application_name = 'cartnet'
+"""
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, engine: str) -> Iterator[Cluster]:
+    with processes(tmp_path, engine) as cluster:
+        yield cluster
+
+
+@contextmanager
+def processes(tmp_path: Path, engine: str, extra: str = "") -> Iterator[Cluster]:
+    """Two processes that know nothing of each other but the database."""
+    extra += f"[operator]\npassword = {OPERATOR}\n"
+    cluster = Cluster(tmp_path, {"lb": 2}, console=True, engine=engine, extra=extra)
+    try:
+        for name in cluster.addresses:
+            cluster.start_replica(name)
+            cluster.wait_until_says(name, "serving after")
+        yield cluster
+    finally:
+        cluster.end()
+
+
+def test_faults(cluster: Cluster, server: Server) -> None:
+    """Customers of both processes get on after each fault, and keep what is theirs."""
+    crowd = Crowd(cluster.balancers, OPERATOR)
+    crowd.open(6)
+    try:
+        crowd.shop_on()
+        for name in cluster.addresses:
+            cluster.kill(name)
+            crowd.shop_on()
+            cluster.start_replica(name)
+        server.sql(CUT)
+        crowd.shop_on()
+        server.control("stop", "-m", "immediate")
+        server.control("start")
+        crowd.shop_on()
+        crowd.verify()
+        assert "Traceback" not in cluster.logs()
+    finally:
+        crowd.close()
+
+
+class Webhook(BaseHTTPRequestHandler):
+    """Takes every event.
+
+    :cvar taken: the order of each, and how many changes it had.
+    """
+
+    taken: ClassVar[list[tuple[str, int]]] = []
+
+    def do_POST(self) -> None:  # The library's name, as below
+        event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        order = event["order"]
+        self.taken.append((order["id"], len(order.get("changes") or ())))
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_: object) -> None:
+        """Say nothing."""
+
+
+def test_deliveries(tmp_path: Path, engine: str) -> None:
+    """One process at a time sends the feed, and another one goes on where it ends."""
+    taken = Webhook.taken
+    taken.clear()
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
+    Thread(target=server.serve_forever).start()
+    url = f"http://127.0.0.1:{server.server_port}/"
+    secret = f"whsec_{b64encode(bytes(24)).decode()}"
+    webhook = f"[webhook:books]\nurl = {url}\nsecret = {secret}\n"
+    try:
+        with processes(tmp_path, engine, webhook) as cluster:
+            crowd = Crowd(cluster.balancers, OPERATOR)
+            crowd.open(2)
+            try:
+                kills = 0
+                for name in (*cluster.addresses, *cluster.addresses):
+                    before = len(taken)
+                    crowd.shop_on()
+                    eventually(lambda: len(taken) > before + 2, "events come")  # noqa: B023 # at once
+                    cluster.kill(name)
+                    kills += 1
+                    cluster.start_replica(name)
+                crowd.verify()
+                with crowd.operator() as operator:
+                    page = operator.call("find_orders", {"limit": 1000})
+                placed = {(order["id"], 0) for order in page["orders"]}
+                eventually(lambda: set(taken) == placed, "all is sent")
+                assert len(taken) <= len(placed) + kills
+                assert "Traceback" not in cluster.logs()
+            finally:
+                crowd.close()
+    finally:
+        server.shutdown()
+        server.server_close()
+
+
+def test_waiting(cluster: Cluster, server: Server, engine: str) -> None:
+    """Nor does anything end where the database waits: for a standby, or for a lock."""
+    standbys = "ALTER SYSTEM SET synchronous_standby_names = '{}'"
+    waits = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+    crowd = Crowd(cluster.balancers, OPERATOR)
+    crowd.open(6)
+    try:
+        crowd.shop_on()
+        server.sql(standbys.format("away"))
+        server.control("reload")
+        eventually(lambda: int(server.sql(waits)) > 1, "some wait for the standby")
+        server.sql(CUT)
+        server.sql(standbys.format(""))
+        server.control("reload")
+        crowd.shop_on()
+        with psycopg.connect(engine) as holder:
+            holder.execute("LOCK TABLE it.items")
+            log = server.folder / f"{server.node}.log"
+            before = log.read_text().count("due to lock timeout")
+            eventually(
+                lambda: log.read_text().count("due to lock timeout") > before + 6,
+                "transactions give up on the lock",
+            )
+        crowd.shop_on()
+        crowd.verify()
+        assert "Traceback" not in cluster.logs()
+    finally:
+        server.sql(standbys.format(""))
+        server.control("reload")
+        crowd.close()
+
+
+def test_failover(tmp_path: Path) -> None:
+    """A standby takes the primary's place, and has all that was acknowledged."""
+    with folder() as made:
+        primary, standby = (
+            Server(made, port, f"n{n}") for n, port in enumerate(free_ports(2))
+        )
+        primary.make()
+        primary.control("start")
+        try:
+            primary.replicate_to([standby])
+            hosts = f"127.0.0.1:{primary.port},127.0.0.1:{standby.port}"
+            engine = primary.database("shop").replace(
+                f"127.0.0.1:{primary.port}", hosts
+            )
+            with processes(tmp_path, engine) as cluster:
+                crowd = Crowd(cluster.balancers, OPERATOR)
+                crowd.open(6)
+                try:
+                    crowd.shop_on()
+                    primary.control("stop", "-m", "immediate")
+                    cluster.kill("lb0")
+                    standby.control("promote")
+                    crowd.shop_on()
+                    cluster.start_replica("lb0")
+                    crowd.shop_on()
+                    crowd.verify()
+                finally:
+                    crowd.close()
+        finally:
+            for node in (standby, primary):
+                if node.runs:
+                    node.control("stop", "-m", "immediate")
+
+
+def test_readiness(cluster: Cluster, server: Server) -> None:
+    """A console on its own is ready while the database answers."""
+
+    def status() -> int:
+        asked = HTTPConnection("127.0.0.1", cluster.console_port)
+        with closing(asked):
+            asked.request("GET", "/readyz")
+            return asked.getresponse().status
+
+    cluster.start("console", "--role", "console", "--admin", "none")
+    cluster.wait_until_says("console", "serving after")
+    eventually(lambda: status() == 200, "the console is ready")
+    server.control("stop", "-m", "immediate")
+    try:
+        eventually(lambda: status() == 503, "the console notices")
+    finally:
+        server.control("start")
+    eventually(lambda: status() == 200, "the console is ready again")
+    assert "Traceback" not in cluster.logs()

@@ -1,0 +1,220 @@
+"""A database that has lost its last commits hands out no id, number or cursor twice."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import partial
+
+import pytest
+from twisted.internet.defer import Deferred, gatherResults
+from twisted.trial.unittest import TestCase
+
+from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_A_DAY_MAX
+from cartnet.config.shop import Terms
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.machines.commands import ConfirmPayment
+from cartnet.shop.machines.results import Order, Refusal
+from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders import rules as orders
+from tests.postgres.server import pair
+from tests.postgres.shop import Shop
+from tests.system.waiting import eventually
+
+
+@dataclass(frozen=True)
+class Sale:
+    """An order, with the feed position and catalogue revision right after it."""
+
+    order: Order
+    place: int
+    revision: int
+
+
+async def sell(shop: Shop) -> Sale:
+    order = await (await shop.shopper()).order()
+    read = shop.groups["it"].read
+    return Sale(
+        order, await read(feed_offsets.last_place), await read(catalogue.revision)
+    )
+
+
+class RestoreTests(TestCase):
+    """Each test has its own servers. The shop keeps running while they change."""
+
+    @pytest.fixture(autouse=True)
+    def _servers(self, server: object) -> Iterator[None]:
+        """Asks for ``server`` only to be skipped where there is no PostgreSQL."""
+        with pair() as (self.first, self.second):
+            self.first.database("shop")
+            hosts = f"127.0.0.1:{self.first.port},127.0.0.1:{self.second.port}"
+            self.engine = f"postgresql://postgres@{hosts}/shop"
+            yield
+
+    async def shop(self) -> Shop:
+        shop = Shop(self.engine, Terms(payment_seconds=3_600))
+        self.addCleanup(shop.connections.stop)
+        await shop.open()
+        return shop
+
+    def dump(self) -> None:
+        self.first.run("pg_dump", *self.first.target, "-Fc", "-f", "dump", "shop")
+
+    def restore_dump(self) -> None:
+        options = ("--clean", "--single-transaction", "-d", "shop")
+        self.first.run("pg_restore", *self.first.target, *options, "dump")
+
+    async def sell_after_losing(self, shop: Shop, lost: Sale) -> Sale:
+        """Sell again, and check that nothing known of the lost sale refers to it."""
+        new = await sell(shop)
+        shard, inventory = shop.groups["s1"], shop.groups["it"]
+        payment = ConfirmPayment(None, None, lost.order.id, 100, "late", by="bank")
+        answer = await shard.propose(payment)
+        self.assertIsInstance(answer, Refusal)
+        self.assertEqual(answer.code, "not_found")
+        (part,) = await inventory.read(
+            partial(feed_offsets.parts, place=lost.place, limit=9)
+        )
+        events = await shard.read(
+            lambda tables: list(orders.events(tables, part.after, part.through))
+        )
+        self.assertEqual(events, [new.order])
+        since_lost = partial(catalogue.changes, from_revision=lost.revision)
+        self.assertEqual(len((await inventory.read(since_lost)).items), 3)
+        return new
+
+    async def check_loss(self, shop: Shop, lost: Sale) -> None:
+        new = await self.sell_after_losing(shop, lost)
+        self.assertGreater(new.order.number, lost.order.number)
+
+    @pytest.mark.standard
+    async def test_dump(self) -> None:
+        """Neither the server nor any connection ends here."""
+        shop = await self.shop()
+        await sell(shop)
+        self.dump()
+        lost = await sell(shop)
+        self.restore_dump()
+        await self.check_loss(shop, lost)
+
+    async def test_one_dump_restored_twice(self) -> None:
+        shop = await self.shop()
+        self.dump()
+        ids = []
+        for _ in range(3):
+            ids.append((await sell(shop)).order.id)
+            self.restore_dump()
+        self.assertEqual(len(set(ids)), 3)
+
+    async def test_an_older_dump_skips_more_numbers(self) -> None:
+        shop = await self.shop()
+        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 86400", "shop")
+        self.dump()
+        self.restore_dump()
+        self.assertGreater((await sell(shop)).order.number, ORDERS_A_DAY_MAX)
+
+    async def test_dump_of_an_earlier_release(self) -> None:
+        """It has no heartbeat, and cannot be told from an upgrade."""
+        shop = await self.shop()
+        await sell(shop)
+        self.dump()
+        lost = await sell(shop)
+        self.restore_dump()
+        self.first.sql(
+            "DROP TABLE it.heartbeat, it.checked_server;"
+            " UPDATE it.machine SET version = 6",
+            "shop",
+        )
+        new = await self.sell_after_losing(await self.shop(), lost)
+        self.assertEqual(new.order.number, 2)
+
+    async def test_base_backup(self) -> None:
+        shop = await self.shop()
+        await sell(shop)
+        self.first.back_up_to(self.second)
+        for _ in range(40):  # More than PostgreSQL's sequences skip by themselves.
+            lost = await sell(shop)
+        self.first.control("stop")
+        self.second.control("start")
+        await self.check_loss(shop, lost)
+
+    async def test_point_in_time(self) -> None:
+        shop = await self.shop()
+        self.first.back_up_to(self.second)
+        await sell(shop)
+        self.first.sql("SELECT pg_create_restore_point('before')")
+        for _ in range(40):
+            lost = await sell(shop)
+        self.first.control("stop", "-m", "immediate")
+        self.second.configure(
+            f"restore_command = 'cp ../{self.first.node}/pg_wal/%f %p'\n"
+            "recovery_target_name = 'before'\nrecovery_target_action = promote\n"
+        )
+        (self.second.folder / self.second.node / "recovery.signal").touch()
+        self.second.control("start")
+        await self.check_loss(shop, lost)
+        self.assertEqual(
+            self.second.sql("SELECT count(*) FROM s1.orders", "shop"), "2\n"
+        )
+
+    async def test_asynchronous_standby(self) -> None:
+        shop = await self.shop()
+        self.first.back_up_to(self.second, "--write-recovery-conf")
+        self.second.control("start")
+        await sell(shop)
+        count = "SELECT count(*) FROM s1.orders"
+        eventually(lambda: self.second.sql(count, "shop") == "1\n", "it is replicated")
+        self.second.control("stop")
+        for _ in range(40):
+            lost = await sell(shop)
+        self.first.control("stop", "-m", "immediate")
+        self.second.control("start")
+        self.second.control("promote")
+        await self.check_loss(shop, lost)
+
+    async def test_copy_of_a_stopped_server(self) -> None:
+        """Only its age tells it from a restart."""
+        shop = await self.shop()
+        await sell(shop)
+        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 3600", "shop")
+        self.first.control("stop")
+        copy = shutil.which("cp")
+        assert copy is not None
+        self.first.run(copy, "-a", self.first.node, self.second.node)
+        self.second.configure(f"port = {self.second.port}\n")
+        self.first.control("start")
+        self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at + 3600", "shop")
+        lost = await sell(shop)
+        self.first.control("stop")
+        self.second.control("start")
+        self.wait_for_next_second()
+        await self.check_loss(shop, lost)
+
+    def wait_for_next_second(self) -> None:
+        """Feed positions follow the clock in whole seconds."""
+        now = partial(self.second.sql, "SELECT date_trunc('second', now())")
+        began = now()
+        eventually(lambda: now() != began, "the next second")
+
+    async def test_a_restart_keeps_numbers_and_cursors(self) -> None:
+        shop = await self.shop()
+        before = await sell(shop)
+        self.first.control("restart")
+        after = await sell(shop)
+        self.assertEqual((before.order.number, after.order.number), (1, 2))
+        read = shop.groups["it"].read
+        self.assertEqual(
+            len(await read(partial(feed_offsets.parts, place=0, limit=9))), 2
+        )
+        later = await read(partial(feed_offsets.parts, place=before.place, limit=9))
+        self.assertEqual([part.place + 1 for part in later], [after.place])
+
+    async def test_several_processes_skip_once(self) -> None:
+        shops = [await self.shop() for _ in range(4)]
+        self.dump()
+        self.restore_dump()
+        sales = await gatherResults([Deferred.fromCoroutine(sell(s)) for s in shops])
+        numbers = sorted(sale.order.number for sale in sales)
+        self.assertEqual(numbers, list(range(numbers[0], numbers[0] + 4)))
+        self.assertEqual(numbers[0] // ORDER_NUMBERS_SKIPPED_MIN, 1)

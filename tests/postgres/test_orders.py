@@ -1,0 +1,202 @@
+"""What becomes of orders in a database, whatever is done at the same time."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Coroutine, Iterable
+from functools import partial
+from typing import Any
+
+import pytest
+from twisted.internet.defer import Deferred, gatherResults
+from twisted.trial.unittest import TestCase
+
+from cartnet.config.shop import Terms
+from cartnet.postgres.connection import Connection
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import commands, inventory_commands
+from cartnet.shop.machines.results import Order, Part, Refusal
+from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders import rules as orders
+from tests.postgres.server import Server
+from tests.postgres.shop import Shop
+
+SOLD_ON = Terms(shipping=500, shipping_free_from=1_000, tax=770)
+
+TO_BE_PAID = Terms(payment_seconds=3_600)
+
+
+def at_once(done: Iterable[Coroutine[Any, Any, Any]]) -> Deferred[list[Any]]:
+    return gatherResults([Deferred.fromCoroutine(each) for each in done])
+
+
+class OrderTests(TestCase):
+    """Each on a database of its own."""
+
+    @pytest.fixture(autouse=True)
+    def _database(self, server: Server, engine: str) -> None:
+        self.server, self.engine = server, engine
+
+    async def shop(self, terms: Terms = SOLD_ON) -> Shop:
+        """One process of the shop; the next one has the same."""
+        made = Shop(self.engine, terms)
+        self.addCleanup(made.connections.stop)
+        await made.open()
+        return made
+
+    async def events(self, shop: Shop) -> list[Order]:
+        """All of the feed, read as its readers do it: none is missing."""
+
+        def then(part: Part, tables: Tables) -> list[Order]:
+            return list(orders.events(tables, part.after, part.through))
+
+        inventory, found = shop.groups["it"], []
+        while True:
+            after = partial(feed_offsets.parts, place=len(found), limit=100)
+            parts = await inventory.read(after)
+            for part in parts:
+                self.assertEqual(part.place, len(found))
+                shard = shop.groups[part.group_id.removesuffix("id")]
+                found += await shard.read(partial(then, part))
+                self.assertEqual(len(found), part.place + part.through - part.after)
+            if not parts:
+                self.assertEqual(
+                    await inventory.read(feed_offsets.last_place), len(found)
+                )
+                return found
+
+    @pytest.mark.standard
+    async def test_each_order_has_one_place_in_the_feed(self) -> None:
+        """And one number, however many are placed at once by several processes."""
+        processes = [await self.shop(), await self.shop()]
+        await processes[0].groups["it"].propose(inventory_commands.SetStock("A", 1_000))
+        shoppers = await at_once(
+            processes[n % 2].shopper("s1" if n % 3 else "s2") for n in range(50)
+        )
+        placed = []
+        for _ in range(4):
+            placed += await at_once(each.order() for each in shoppers)
+        self.assertEqual(len({order.number for order in placed}), 200)
+        events = Counter(event.id for event in await self.events(processes[0]))
+        self.assertEqual(events, Counter(order.id for order in placed))
+        self.assertEqual(await processes[1].stock("A"), 800)
+
+    @pytest.mark.standard
+    async def test_what_a_checkout_costs(self) -> None:
+        """Three ways to the database and back, whatever the shop's terms are."""
+        for terms in (SOLD_ON, TO_BE_PAID):
+            shop = await self.shop(terms)
+            shopper = await shop.shopper()
+            await shopper.order()
+            await shopper.add()
+            begin = commands.BeginCheckout(shopper.session, "key", None, decimals=2)
+            self.assertEqual(await self.trips(shopper.store.propose, begin), 3)
+
+    @pytest.mark.standard
+    async def test_what_payments_and_marks_cost(self) -> None:
+        """Two ways there and back, and none while others wait for the counters."""
+        shop = await self.shop(TO_BE_PAID)
+        order = await (await shop.shopper()).order()
+        for command in (
+            commands.ConfirmPayment(None, None, order.id, 100, "ref", by="bank"),
+            commands.MarkOrder(None, None, order.id, "shipped", "track", by="operator"),
+        ):
+            trips = await self.trips(shop.groups["s1"].propose, command)
+            self.assertEqual(trips, 2)
+
+    async def trips(self, ask: Any, *arguments: Any) -> int:
+        """How often something waits for the database."""
+        waited = []
+        there = Connection.ask
+
+        def counted(connection: Connection, statements: Any) -> Any:
+            waited.append(statements)
+            return there(connection, statements)
+
+        with pytest.MonkeyPatch.context() as patched:
+            patched.setattr(Connection, "ask", counted)
+            self.assertNotIsInstance(await ask(*arguments), Refusal)
+        return len(waited)
+
+    async def test_the_first_of_payment_cancellation_and_expiry_counts(self) -> None:
+        """Stock goes back once or not at all, and what was paid in vain is due."""
+        processes = [await self.shop(TO_BE_PAID), await self.shop(TO_BE_PAID)]
+        shoppers = await at_once(processes[0].shopper() for _ in range(30))
+        unpaid = await at_once(each.order(quantity=2) for each in shoppers)
+        self.assertEqual({order.status for order in unpaid}, {"unpaid"})
+        self.assertEqual(await processes[0].stock("A"), 40)
+        for process in processes:
+            process.wait(TO_BE_PAID.payment_seconds)
+
+        async def end(number: int, way: int) -> Order:
+            order, shopper = unpaid[number], shoppers[number]
+            ways = (
+                commands.ExpireOrder(order.id),
+                commands.CancelOrder(shopper.session, None, order.id),
+                commands.ConfirmPayment(None, None, order.id, 200, "ref", by="bank"),
+            )
+            store = processes[(number + way) % 2].groups["s1"]
+            answer = await store.propose(ways[(number + way) % 3])
+            if isinstance(answer, Refusal):
+                self.assertEqual(answer.code, "conflict")
+            return answer
+
+        await at_once(end(n, way) for n in range(30) for way in range(3))
+
+        def now(tables: Tables) -> list[Order | None]:
+            return [orders.find(tables, None, order.id) for order in unpaid]
+
+        found = await processes[0].groups["s1"].read(now)
+        ended = Counter(order.status for order in found if order)
+        self.assertEqual(ended.total(), 30)
+        self.assertEqual(set(ended), {"placed", "cancelled"})
+        self.assertEqual(await processes[0].stock("A"), 100 - 2 * ended["placed"])
+        for order in found:
+            assert order is not None
+            assert order.payment is not None
+            due = "due" if order.status == "cancelled" else None
+            self.assertEqual(order.payment.refund, due)
+        events = Counter(event.id for event in await self.events(processes[0]))
+        self.assertEqual(
+            events, Counter({order.id: 1 + len(order.changes) for order in found})
+        )
+
+    async def test_stock_of_a_cancelled_order_goes_back_once(self) -> None:
+        """However often it is cancelled, at once or again, by whom ever."""
+        shop = await self.shop()
+        order = await (await shop.shopper()).order("B", 7)
+        self.assertEqual(await shop.stock("B"), 93)
+        cancel = partial(commands.CancelOrder, None, order=order.id, by="operator")
+        store = shop.groups["s1"]
+        answers = await gatherResults(
+            [store.propose(cancel(key)) for key in ("one", "two", None, None)]
+        )
+        answers.append(await store.propose(cancel("one")))
+        self.assertEqual({each.status for each in answers}, {"cancelled"})
+        self.assertEqual({len(each.changes) for each in answers}, {1})
+        self.assertEqual(await shop.stock("B"), 100)
+
+    async def test_an_order_that_nobody_pays_ends_by_itself(self) -> None:
+        """Whichever process notices, or several do; those that are paid stay."""
+        processes = [await self.shop(TO_BE_PAID), await self.shop(TO_BE_PAID)]
+        shop = processes[0]
+        unpaid = [await (await shop.shopper(name)).order() for name in ("s1", "s2")]
+        paid = await (await shop.shopper()).order()
+        payment = commands.ConfirmPayment(None, None, paid.id, 100, "ref", by="bank")
+        placed = await shop.groups["s1"].propose(payment)
+        self.assertEqual((placed.status, placed.payment.amount), ("placed", 100))
+        stores = [each.groups[name] for each in processes for name in ("s1", "s2")]
+        await at_once(store.tidy() for store in stores)
+        self.assertEqual(await shop.stock("A"), 97)
+        for process in processes:
+            process.wait(TO_BE_PAID.payment_seconds)
+        await at_once(store.tidy() for store in stores)
+        self.assertEqual(await shop.stock("A"), 99)
+        events = [(event.id, event.status) for event in await self.events(shop)]
+        self.assertEqual(
+            sorted(events[:3]), sorted((o.id, "unpaid") for o in (*unpaid, paid))
+        )
+        self.assertEqual(events[3], (paid.id, "placed"))
+        self.assertEqual(
+            sorted(events[4:]), sorted((o.id, "cancelled") for o in unpaid)
+        )

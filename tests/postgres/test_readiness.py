@@ -1,0 +1,101 @@
+"""``/readyz`` and the log say why the database is of no use."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection
+from pathlib import Path
+
+import psycopg
+import pytest
+
+from cartnet.postgres import schema
+from tests.postgres.server import Server, pair
+from tests.postgres.shop import TOPOLOGY
+from tests.system.clusters import Cluster
+from tests.system.waiting import eventually
+
+
+@contextmanager
+def process(folder: Path, engine: str, extra: str = "") -> Iterator[Cluster]:
+    """Run a whole shop, with its console, in one process."""
+    cluster = Cluster(folder, {"lb": 1}, console=True, engine=engine, extra=extra)
+    try:
+        cluster.start("all", "--role", "all")
+        cluster.wait_until_says("all", "serving after")
+        yield cluster
+        assert "Traceback" not in cluster.logs()
+    finally:
+        cluster.end()
+
+
+def wait_for_readyz(cluster: Cluster, status: int, text: str = "") -> None:
+    def answers() -> bool:
+        with closing(HTTPConnection("127.0.0.1", cluster.console_port)) as connection:
+            connection.request("GET", "/readyz")
+            response = connection.getresponse()
+            return response.status == status and text in response.read().decode()
+
+    eventually(answers, f"/readyz says {status} {text}", 0.1)
+
+
+@pytest.mark.standard
+def test_read_only(tmp_path: Path, server: Server, engine: str) -> None:
+    """Managed databases do this when their disk is nearly full."""
+    with process(tmp_path, engine) as cluster:
+        wait_for_readyz(cluster, 200)
+        server.sql("ALTER SYSTEM SET default_transaction_read_only = on")
+        server.control("reload")
+        try:
+            wait_for_readyz(cluster, 503, "the database is read-only")
+        finally:
+            server.sql("ALTER SYSTEM RESET default_transaction_read_only")
+            server.control("reload")
+        wait_for_readyz(cluster, 200)
+        assert "the database is read-only: " in cluster.logs()
+
+
+@pytest.mark.usefixtures("server")
+def test_synchronous_standby_away(tmp_path: Path) -> None:
+    with pair() as (primary, standby):
+        primary.replicate_to([standby])
+        with process(tmp_path, primary.database("shop")) as cluster:
+            wait_for_readyz(cluster, 200)
+            standby.control("stop", "-m", "immediate")
+            wait_for_readyz(cluster, 503, "synchronous standby")
+            standby.control("start")
+            wait_for_readyz(cluster, 200)
+
+
+def test_refused_functions_are_logged(
+    tmp_path: Path, server: Server, engine: str
+) -> None:
+    """The shop works without them, so only the log can tell."""
+    database = engine.rpartition("/")[2]
+    server.sql(
+        f"CREATE ROLE limited LOGIN; GRANT ALL ON DATABASE {database} TO limited;"
+        " REVOKE ALL ON FUNCTION pg_try_advisory_lock(bigint), pg_notify,"
+        " pg_try_advisory_xact_lock(bigint) FROM PUBLIC",
+        database,
+    )
+    limited = engine.replace("postgres@", "limited@")
+    with process(tmp_path, limited, "[backup]\nfolder = backups\n") as cluster:
+        for text in (
+            "cannot run mail, webhooks and backups: permission denied",
+            "changes later: permission denied",
+        ):
+            eventually(lambda: text in cluster.logs(), text)  # noqa: B023 (called at once)
+        wait_for_readyz(cluster, 200)
+
+
+def test_missing_shard(tmp_path: Path, engine: str) -> None:
+    with psycopg.connect(engine, autocommit=True) as connection:
+        schema.create(TOPOLOGY, connection)
+    cluster = Cluster(tmp_path, {"lb": 1}, console=True, engine=engine)
+    try:
+        cluster.start("all", "--role", "all")
+        cluster.wait_until_says("all", "console ")
+        wait_for_readyz(cluster, 503, "has the shards s1, s2")
+    finally:
+        cluster.end()

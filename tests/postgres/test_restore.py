@@ -1,0 +1,83 @@
+"""``cartnet restore`` into a database, and the files that a database's copy makes."""
+
+from __future__ import annotations
+
+import os
+import time
+from contextlib import closing
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from cartnet.replication.storage import owner
+from cartnet.tools.backup import copy as copying
+from tests.postgres.moving import MovingShop
+from tests.replication.storage.doubles import sqlite
+from tests.system.clusters import running
+from tests.system.customers import Customer
+from tests.tools.backup.small_disk import quiet, refusals
+
+GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
+
+
+def buy(customer: Customer) -> str:
+    customer.call("add_to_cart", {"item": "A", "quantity": 1})
+    return str(customer.call("checkout")["id"])
+
+
+@pytest.mark.standard
+def test_restore_and_shop(tmp_path: Path, engine: str) -> None:
+    """The command fills the database that the configuration names, once."""
+    backup = str(tmp_path / "shop.backup")
+    with running(tmp_path / "files", GROUPS) as cluster:
+        cluster.start_all()
+        with Customer("ada", cluster.balancers) as ada:
+            ada.enter()
+            kept = buy(ada)
+            assert cluster.tool("backup", "--with-credentials", backup).returncode == 0
+            lost = buy(ada)
+        cluster.stop()
+
+    with running(tmp_path / "database", GROUPS, engine=engine) as cluster:
+        done = cluster.tool("restore", backup)
+        assert (done.returncode, done.stderr) == (0, "")
+        assert done.stdout.startswith("restored: 1 user, 3 items, 1 order\n")
+        assert "has a shop already" in cluster.tool("restore", backup).stderr
+        cluster.start("all")
+        with (
+            Customer("ada", cluster.balancers) as ada,
+            Customer("bob", cluster.balancers) as bob,
+        ):
+            ada.log_in()
+            assert ada.call("get_order", {"order": kept})["id"] == kept
+            new = buy(ada)
+            assert new not in (kept, lost)
+            assert [order["id"] for order in ada.orders()] == [new, kept]
+            bob.enter()
+            buy(bob)
+        cluster.stop()
+
+
+def test_copy_fences(shop: MovingShop) -> None:
+    """Files from a database outrank the replicas that the shop once ran on."""
+    shop.files.close()
+    shop.copy()
+    before = int(time.time())
+
+    shop.copy_back()
+
+    for name in shop.back.topology.names:
+        with closing(sqlite.connect(shop.back.data / f"{name}.db")) as file:
+            assert owner.epoch(owner.read(file.cursor())) >= 1000 * before
+
+
+def test_copy_onto_a_full_disk(shop: MovingShop) -> None:
+    shop.files.close()
+    shop.copy()
+    shop.back.data.mkdir(exist_ok=True)
+    copy = partial(copying.into_files, shop.back, shop.engine, quiet, os.urandom)
+
+    said = refusals(shop.back.data, copy)
+
+    assert any("disk is full; nothing was changed" in line for line in said)

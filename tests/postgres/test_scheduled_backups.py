@@ -1,0 +1,40 @@
+"""Backups of a shop in PostgreSQL."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cartnet.web.files.pictures import stem_of
+from tests.system.clusters import running
+from tests.system.monitoring import metrics
+from tests.system.waiting import eventually
+
+EXTRA = "[shard:s1]\n[shard:s2]\n[backup]\nfolder = daily\n"
+
+
+def test_backups(tmp_path: Path, engine: str) -> None:
+    """A scheduled backup is reported, verifies, and has the pictures of the folder that
+    ``--data`` named. Without a shard's section no backup is made."""
+    with running(
+        tmp_path / "shop", {"lb": 1}, console=True, engine=engine, extra=EXTRA
+    ) as cluster:
+        path = cluster.folder / "cartnet.ini"
+        path.write_text(path.read_text().replace("engine =", "data = unused\nengine ="))
+        pictures = cluster.folder / "db" / "pictures"
+        pictures.mkdir(parents=True)
+        (pictures / f"{stem_of(b'picture')}.png").write_bytes(b"picture")
+        cluster.start_all("--data", "db")
+        eventually(
+            lambda: metrics(cluster).get(("cartnet_backup_overdue",)) == 0, "a backup"
+        )
+        cluster.stop()
+        [file] = (cluster.folder / "daily").iterdir()
+
+        verified = cluster.tool("backup", "--verify", str(file))
+        path.write_text(path.read_text().replace("[shard:s2]\n", ""))
+        incomplete = cluster.tool("backup", "shop.backup")
+
+        assert (verified.returncode, verified.stderr) == (0, "")
+        assert "1 uploaded picture\n" in verified.stdout
+        assert incomplete.returncode == 1
+        assert "lacks [shard:s2]" in incomplete.stderr

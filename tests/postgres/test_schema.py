@@ -1,0 +1,109 @@
+"""The database's tables: made, and raised to a release's version beside the others."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import psycopg
+import pytest
+
+from cartnet.base import versions
+from cartnet.postgres import schema
+from cartnet.postgres.dialect import translated
+from cartnet.replication.cluster.topology import Topology, group_of_addresses
+from cartnet.shop.machines.state import Order
+from tests.postgres.server import Server
+
+TOPOLOGY = Topology(
+    "shop",
+    (
+        group_of_addresses("lb", "balancer", ("127.0.0.1:1",)),
+        group_of_addresses("s1", "shard", ("127.0.0.1:2",)),
+        group_of_addresses("it", "inventory", ("127.0.0.1:3",)),
+    ),
+)
+
+COLUMNS = """
+SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns
+WHERE table_schema IN ('lb', 's1', 'it') ORDER BY 1, 2, 3
+"""
+
+
+INDEXES = """
+SELECT schemaname, tablename, indexdef FROM pg_indexes
+WHERE schemaname IN ('lb', 's1', 'it') ORDER BY 1, 2, 3
+"""
+
+BEFORE = Path(__file__).with_name("version_3.sql")
+
+
+@pytest.fixture
+def connection(engine: str) -> Any:
+    with psycopg.connect(engine, autocommit=True) as connection:
+        schema.create(TOPOLOGY, connection)
+        yield connection
+
+
+@pytest.mark.standard
+def test_a_later_release_adds_what_it_has_besides(
+    connection: Any, server: Server, engine: str
+) -> None:
+    """Rows stay, and processes of the release before go on reading and writing."""
+    write = (
+        "INSERT INTO s1.orders (log_index, order_id, username) VALUES (%s, 's', 'a')"
+    )
+    read = "SELECT log_index, username FROM s1.orders ORDER BY 1"
+    with psycopg.connect(
+        server.database(f"{engine.rpartition('/')[2]}-older"), autocommit=True
+    ) as older:
+        older.execute(BEFORE.read_bytes())
+        older.execute(write, (7,), prepare=True)
+        assert older.execute(read, prepare=True).fetchall() == [(7, "a")]
+
+        schema.create(TOPOLOGY, older)
+
+        for listing in (COLUMNS, INDEXES):
+            now = connection.execute(listing).fetchall()
+            assert older.execute(listing).fetchall() == now
+        older.execute(write, (8,), prepare=True)
+        assert older.execute(read, prepare=True).fetchall() == [(7, "a"), (8, "a")]
+        orders = older.execute(translated("SELECT * FROM orders", "s1")).fetchall()
+        assert [Order(*row) for row in orders] == [
+            Order(7, "s", "a"),
+            Order(8, "s", "a"),
+        ]
+        versions_now = older.execute("SELECT version FROM s1.machine").fetchall()
+        assert versions_now == [(versions.NEWEST,)]
+
+
+def test_a_start_that_was_cut_off_goes_on(connection: Any) -> None:
+    """Where a database keeps what was made in a transaction that has failed."""
+    columns = connection.execute(COLUMNS).fetchall()
+    connection.execute("DELETE FROM it.machine; DROP TABLE it.takings")
+    schema.create(TOPOLOGY, connection)
+    assert connection.execute(COLUMNS).fetchall() == columns
+    schema.create(TOPOLOGY, connection)
+    rows = "SELECT count(*) FROM it.machine, it.counters"
+    assert connection.execute(rows).fetchone() == (1,)
+
+
+def test_a_start_between_two_shards_goes_on(connection: Any) -> None:
+    """Until the shop has begun, a shard that is missing has yet to be made."""
+    lb, _, it = TOPOLOGY.groups
+    s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
+    connection.execute("DROP SCHEMA it CASCADE")
+    schema.create(Topology("shop", (lb, *TOPOLOGY.shards, s2, it)), connection)
+    made = "SELECT to_regclass('s2.accounts'), to_regclass('it.items')"
+    assert None not in connection.execute(made).fetchone()
+
+
+def test_other_shards_are_refused(connection: Any) -> None:
+    """Their customers could not be served, or not by all processes."""
+    lb, _, it = TOPOLOGY.groups
+    s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
+    for groups in ((lb, *TOPOLOGY.shards, s2, it), (lb, s2, it)):
+        with pytest.raises(schema.OtherShards, match="its shop has the shards s1, and"):
+            schema.create(Topology("shop", groups), connection)
+    assert connection.execute(COLUMNS.replace("'s1'", "'s2'")).fetchall()
+    assert not connection.execute("SELECT to_regclass('s2.accounts')").fetchone()[0]

@@ -1,0 +1,22 @@
+"""A copy keeps undelivered mails, except those whose events it lacks."""
+
+from __future__ import annotations
+
+from cartnet.shop.machines.inventory_commands import NoteMail, NoteReceiver
+from tests.postgres.moving import MovingShop
+from tests.postgres.test_copy_orders import Handled
+
+
+def test_mail_of_a_missing_event(shop: MovingShop) -> None:
+    """The inventory may know more than the shard's copy. The missing event's place is
+    given again, so its mail must not stay there."""
+    handled, inventory = Handled(shop), shop.files.groups["it"]
+    inventory.propose(NoteReceiver("mail"))
+    order = handled.order("ann", "s1").order
+    handled.report("s1", 9)
+    for place in (1, 9):
+        inventory.propose(NoteMail("mail", place, order, 1, "placed", 0, "450", 0, 0))
+
+    shop.copy()
+
+    assert shop.sql("SELECT place FROM it.undelivered_mails") == [(1,)]

@@ -1,0 +1,113 @@
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import MEMBERS_ASKED_SECONDS
+from cartnet.replication.client.discovery import Finding
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.topology import Topology
+from tests.replication.client.scripted import (
+    CLUSTER,
+    SECRETS,
+    ScriptedGroup,
+    error,
+    not_leader,
+    ok,
+)
+
+
+class FindingTests(SynchronousTestCase):
+    """A client whose configuration names only the first of three replicas."""
+
+    def setUp(self) -> None:
+        self.group = ScriptedGroup()
+        self.clock = self.group.world.clock
+        self.members = self.group.members
+        filed = replace(self.group.group, members=self.group.group.members[:1])
+        self.book = Book(Topology(CLUSTER, (filed,)))
+        seams = self.group.world.host("client").seams
+        self.client = GroupClient(
+            filed, seams, CLUSTER, SECRETS, "client", 3.0, book=self.book
+        )
+        self.addCleanup(self.client.stop)
+        self.index = 0
+        self.seat(0)
+        finding = Finding(self.book, {"s1": self.client}, seams.clock)
+        finding.start()
+        self.addCleanup(finding.stop)
+
+    def seat(self, *places: int, epoch: int = 0) -> None:
+        """Make these the members, and the first of them the leader."""
+        self.group.lead(places[0])
+        self.index += 1
+        members = {self.members[at].name: self.members[at].address for at in places}
+        self.seats = ok(
+            members=members, learners=[], places=3, index=self.index, epoch=epoch
+        )
+        for at, member in enumerate(self.members):
+            member.answer = partial(self.answer, at, places[0])
+
+    def answer(self, at: int, leader: int, request: dict[str, Any]) -> Any:
+        if request["call"] == "members":
+            return self.seats
+        if request["call"] == "logout":
+            return None
+        if self.members[at].leads:
+            return ok(by=at)
+        return not_leader(self.members[leader].address)
+
+    def answered_by(self) -> Any:
+        asked = self.client.call("checkout", {}, resend=True)
+        return msgspec.json.decode(self.group.run(asked))["by"]
+
+    def wait(self) -> None:
+        self.clock.run_while(lambda: True, seconds_max=1.5 * MEMBERS_ASKED_SECONDS)
+
+    def test_unknown_leader(self) -> None:
+        """It is asked for at once, not at the next turn."""
+        began = self.clock.seconds()
+        self.assertEqual(self.answered_by(), 0)
+        self.seat(2, 0)
+        self.assertEqual(self.answered_by(), 2)
+        self.assertLess(self.clock.seconds() - began, MEMBERS_ASKED_SECONDS / 2)
+
+    def test_idle_client_follows(self) -> None:
+        self.wait()
+        self.seat(1, 2)
+        self.wait()
+        self.members[0].crash()
+        self.assertEqual(self.answered_by(), 1)
+
+    def test_older_release(self) -> None:
+        self.seats = error("bad_request")
+        self.wait()
+        self.assertEqual((self.answered_by(), self.book.seats("s1")), (0, None))
+
+    def test_removed_member_answers_what_it_has(self) -> None:
+        """Only then its link is closed, and its feed moves on."""
+        self.client.watch("watch_inventory", dict, lambda event: None)
+        asked = self.client.call("logout", {}, resend=False)
+        self.answered_by()
+        self.seat(1)
+        self.wait()
+        old = self.members[0]
+        request = old.asked_for[old.calls.index("logout")]
+        old.conversations[-1].reply(request["id"], ok())
+        self.assertEqual(bytes(self.group.run(asked)), b"{}")
+        self.wait()
+        self.assertIn("watch_inventory", self.members[1].calls)
+
+    def test_recovery(self) -> None:
+        """The leader from before is left, though it goes on saying that it leads."""
+        self.assertEqual(self.answered_by(), 0)
+        self.seat(1, 0, epoch=7)
+        self.seats["ok"]["learners"] = ["s1r0"]
+        self.members[0].leads, self.members[0].term = True, 1
+        self.wait()
+        self.assertEqual(self.answered_by(), 1)

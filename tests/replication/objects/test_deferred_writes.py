@@ -1,0 +1,215 @@
+"""When a replica writes its tables is its own affair: its machine must not notice."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.replication.objects import tables
+from cartnet.replication.objects.tables import NotInMemory, Tables
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.commands import (
+    AddToCart,
+    BeginCheckout,
+    CloseSession,
+    Command,
+    CreateAccount,
+    FinishCheckout,
+    Found,
+    OpenSession,
+    OrderLine,
+    OutOfStock,
+    RemoveFromCart,
+    SetQuantity,
+    Shortage,
+    Stamped,
+    Taken,
+)
+from cartnet.shop.machines.inventory_commands import (
+    ChangeStock,
+    PutItem,
+    RemoveItem,
+    SetOperatorPassword,
+    Take,
+    TakeLine,
+)
+from cartnet.shop.machines.results import CheckoutBegun
+from tests.shop.feeding import START, Replica
+
+SMALL = {
+    (idempotency, "KEYS_PER_USER_MAX"): 8,
+    (idempotency, "KEYS_FORGOTTEN_AT_ONCE_MAX"): 2,
+    (idempotency, "KEY_SECONDS_MAX"): 12,
+    (accounts, "SESSION_SECONDS_MAX"): 60,
+    (accounts, "SESSIONS_PER_USER_MAX"): 3,
+    (accounts, "SESSIONS_ENDED_AT_ONCE_MAX"): 2,
+    (carts, "CART_LINES_MAX"): 4,
+    (tables, "OBJECTS_KEPT_MAX"): 30,
+}
+
+
+class Behind(Replica):
+    """A replica that writes its tables at random moments, and restarts at some.
+
+    It applies what it can in memory, also while changes that were handed over wait to
+    be written.
+
+    :ivar at_once: how often that was enough.
+    """
+
+    def __init__(self, kind: Any, random: Random) -> None:
+        super().__init__(kind)
+        self._random = random
+        self._handed_over: list[Any] = []
+        self.at_once = 0
+
+    def apply(self, index: int, payload: bytes) -> Any:
+        def act(tables: Tables) -> Any:
+            return self.machine.apply(tables, index, payload)
+
+        try:
+            answer = self._tables.attempt(act)
+            self.at_once += 1
+        except NotInMemory:
+            self.write()
+            answer = act(self._tables)
+        if self._random.random() < 0.1:
+            self._handed_over.append(self._tables.take())
+        if self._random.random() < 0.01:
+            self.write()
+            self._tables = Tables(self.cursor)
+        return answer
+
+    def write(self) -> None:
+        for changes in self._handed_over:
+            self._tables.write(self.cursor, changes)
+        self._handed_over.clear()
+        self._tables.cursor = self.cursor
+        self._tables.flush()
+
+
+class WrittenBehindTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        for (module, name), limit in SMALL.items():
+            self.patch(module, name, limit)
+
+    def feed(self, kind: Any, seed: int) -> None:
+        """Give two replicas one log; their answers and tables must be equal."""
+        random = Random(seed)
+        at_once, behind = Replica(kind), Behind(kind, Random(seed + 1))
+        draw = Shopping(random) if kind == "shard" else Stocking(random)
+        now = START
+        for index in range(1, 500):
+            now += random.choice((*[0] * 30, 1, 1, 1, 5, 13))
+            command = Found("feed") if index == 1 else draw.command(index)
+            payload = msgspec.json.encode(Stamped(now, command))
+            answer = at_once.apply(index, payload)
+            self.assertEqual(answer, behind.apply(index, payload), (seed, index))
+            draw.answered(answer)
+        behind.write()
+        self.assertEqual(at_once.tables(), behind.tables(), seed)
+        self.assertGreater(behind.at_once, 100)
+
+    def test_shard(self) -> None:
+        """Keys, sessions, carts and orders are the same, however few may be kept."""
+        for seed in range(20):
+            self.feed("shard", seed)
+
+    def test_equal_fingerprints(self) -> None:
+        """Keys that memory cannot tell apart are told apart by the tables."""
+        self.patch(idempotency, "crc32", lambda key: key[-1] % 8)
+        for seed in range(5):
+            self.feed("shard", seed)
+
+    def test_inventory(self) -> None:
+        """So are items and takings."""
+        for seed in range(10):
+            self.feed("inventory", seed)
+
+
+class Shopping:
+    """Draws a shard's commands."""
+
+    def __init__(self, random: Random) -> None:
+        self._random = random
+        self._sessions = ["none"]
+        self._pending: list[CheckoutBegun] = []
+
+    def answered(self, answer: Any) -> None:
+        if isinstance(answer, CheckoutBegun):
+            self._pending.append(answer)
+
+    def command(self, index: int) -> Command:
+        random = self._random
+        user = random.choice("abc")
+        session = random.choice(self._sessions[-8:])
+        key = random.choice((None, f"k{index % 9}", f"k{index % 9}", f"n{index}"))
+        item = random.choice("ABCDEF")
+        match random.choices(range(8), (1, 2, 1, 9, 4, 4, 4, 4))[0]:
+            case 0:
+                return CreateAccount(user, "hash", None)
+            case 1:
+                self._sessions.append(f"s{index}")
+                return OpenSession(user, "hash", f"s{index}")
+            case 2 if random.random() < 0.2:
+                return CloseSession(session)
+            case 4:
+                return SetQuantity(session, key, item, random.randint(0, 3))
+            case 5:
+                return RemoveFromCart(session, key, item)
+            case 6:
+                return BeginCheckout(session, key, random.choice((None, 5)))
+            case 7 if self._pending:
+                return self._finish(random.choice(self._pending))
+            case _:
+                return AddToCart(session, key, item, random.randint(1, 3))
+
+    def _finish(self, begun: CheckoutBegun) -> Command:
+        lines = tuple(
+            OrderLine(each.item, "N", each.quantity, 5) for each in begun.lines
+        )
+        if self._random.random() < 0.7:
+            return FinishCheckout(begun.order, Taken(lines, 9, START))
+        short = Shortage(begun.lines[0].item, 1, 0)
+        return FinishCheckout(begun.order, OutOfStock((short,)))
+
+
+class Stocking:
+    """Draws an inventory's commands."""
+
+    def __init__(self, random: Random) -> None:
+        self._random = random
+        self._sessions: list[str | None] = [None]
+
+    def answered(self, answer: Any) -> None:
+        pass
+
+    def command(self, index: int) -> Command:
+        random = self._random
+        session = random.choice(self._sessions[-3:])
+        key = random.choice((None, f"k{index % 9}", f"n{index}")) if session else None
+        item = random.choice("ABCDEF")
+        match random.choices(range(6), (1, 1, 6, 2, 4, 9))[0]:
+            case 0:
+                return SetOperatorPassword("hash", replace=random.random() < 0.2)
+            case 1:
+                self._sessions.append(f"s{index}")
+                return OpenSession("operator", "hash", f"s{index}")
+            case 2:
+                stock = random.randint(0, 9)
+                return PutItem(session, key, item, "N", random.randint(1, 3), stock)
+            case 3:
+                return RemoveItem(session, key, item)
+            case 4:
+                return ChangeStock(session, key, item, random.randint(-5, 9))
+        lines = tuple(
+            TakeLine(each, random.randint(1, 3))
+            for each in random.sample("ABCDEF", random.randint(1, 3))
+        )
+        order = random.randint(max(1, index - 20), index)
+        return Take(random.choice("xy"), order, lines, None, max(0, index - 30))

@@ -1,0 +1,164 @@
+"""Objects and the tables that they are kept in."""
+
+from __future__ import annotations
+
+import sqlite3
+import weakref
+from typing import Any
+
+import msgspec
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.replication.objects import tables as module
+from cartnet.replication.objects.layout import create, stored
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.state import TABLES
+
+
+class Book(msgspec.Struct, frozen=True):
+    title: str
+    place: int
+    pages: int | None = None
+
+
+@stored("shelves", "room", "number", lines="books", ordered_by="place", kept=True)
+class Shelf(msgspec.Struct, frozen=True):
+    room: str
+    number: int
+    colour: str | None = None
+    lines: tuple[Book, ...] = ()
+
+
+@stored("notices", "notice", unique=("text",))
+class Notice(msgspec.Struct, frozen=True):
+    notice: int
+    text: str
+
+
+BOOKS = st.lists(
+    st.builds(Book, st.sampled_from("abc"), st.just(0), st.none() | st.integers(0, 9)),
+    max_size=3,
+    unique_by=lambda book: book.title,
+)
+SHELVES = st.builds(
+    lambda room, number, colour, books: Shelf(
+        room,
+        number,
+        colour,
+        tuple(msgspec.structs.replace(b, place=n) for n, b in enumerate(books)),
+    ),
+    st.sampled_from("xy"),
+    st.integers(0, 1),
+    st.none() | st.text("pq", max_size=1),
+    BOOKS,
+)
+STEPS = st.one_of(
+    st.tuples(st.just("put"), SHELVES),
+    st.tuples(st.just("remove"), SHELVES),
+    st.tuples(st.just("get"), SHELVES),
+    st.tuples(st.just("select"), SHELVES),
+    st.tuples(st.just("flush"), SHELVES),
+    st.tuples(st.just("forget"), SHELVES),
+)
+
+
+class TablesCase(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.open()
+
+    def open(self) -> None:
+        connection = sqlite3.connect(":memory:", isolation_level=None)
+        weakref.finalize(self, connection.close)
+        self.cursor: Any = connection.cursor()
+        create(self.cursor, (Shelf, Notice))
+        self.tables = Tables(self.cursor)
+
+    def digest(self) -> int:
+        """The sum of the hashes of all rows, counted."""
+        total = 0
+        for name in ("shelves", "books", "notices"):
+            self.cursor.execute(f"SELECT * FROM {name}")
+            total += sum(TABLES[name].hash(row) for row in self.cursor.fetchall())
+        return total
+
+
+class ModelTests(TablesCase):
+    @given(st.lists(STEPS, max_size=20))
+    @settings(deadline=None)
+    def test_as_a_dict(self, steps: list[tuple[str, Shelf]]) -> None:
+        """Whatever is done, the objects are those of a dict, in memory as in the
+        tables, and the digest is that of their rows."""
+        self.open()
+        expected: dict[tuple[str, int], Shelf] = {}
+        for step, shelf in steps:
+            key = shelf.room, shelf.number
+            match step:
+                case "put":
+                    self.tables.put(shelf)
+                    expected[key] = shelf
+                case "remove":
+                    self.tables.remove(shelf)
+                    expected.pop(key, None)
+                case "get":
+                    self.assertEqual(self.tables.get(Shelf, key), expected.get(key))
+                case "select":
+                    found = self.tables.select(Shelf, "room = ?", shelf.room)
+                    there = [s for s in expected.values() if s.room == shelf.room]
+                    self.assertCountEqual(found, there)
+                case "flush":
+                    self.tables.flush()
+                    self.assertEqual(self.tables.change, self.digest())
+                case "forget":
+                    self.tables.flush()
+                    self.tables.forget()
+        self.tables.flush()
+        self.assertEqual(self.tables.change, self.digest())
+        found = Tables(self.cursor).select(Shelf, "TRUE")
+        self.assertCountEqual(found, expected.values())
+
+
+class UnitTests(TablesCase):
+    def test_unwritten(self) -> None:
+        """What has changed is in memory alone until it is flushed."""
+        self.tables.put(Notice(1, "closed"))
+
+        self.assertEqual(self.tables.unwritten, 1)
+        self.assertIsNone(Tables(self.cursor).get(Notice, 1))
+        self.tables.flush()
+        self.assertEqual(self.tables.unwritten, 0)
+        self.assertEqual(Tables(self.cursor).get(Notice, 1), Notice(1, "closed"))
+
+    def test_what_was_removed_makes_room(self) -> None:
+        """A row may take over what is unique from one that goes at the same time."""
+        self.tables.put(Notice(1, "closed"))
+        self.tables.flush()
+
+        self.tables.put(Notice(2, "closed"))
+        self.tables.remove(Notice(1, "closed"))
+        self.tables.flush()
+
+        self.assertEqual(self.tables.select(Notice, "TRUE"), [Notice(2, "closed")])
+
+    def test_one_too_many(self) -> None:
+        """Memory has a bound: beyond it all is read anew."""
+        self.patch(module, "OBJECTS_KEPT_MAX", 2)
+        for number in range(4):
+            self.tables.put(Shelf("x", number))
+        self.tables.notes["worked out"] = 4
+
+        self.tables.flush()
+
+        self.assertEqual(self.tables.notes, {})
+        self.assertEqual(self.tables.get(Shelf, ("x", 3)), Shelf("x", 3))
+
+    def test_lines_count(self) -> None:
+        """Lines take room too, for as long as they are there."""
+        self.patch(module, "OBJECTS_KEPT_MAX", 3)
+        books = tuple(Book(title, place) for place, title in enumerate("abc"))
+        for lines, is_kept in ((books, False), (books[:2], True), (books[:1], True)):
+            self.tables.put(Shelf("x", 1, lines=lines))
+            self.tables.notes["worked out"] = 1
+            self.tables.flush()
+            self.assertEqual("worked out" in self.tables.notes, is_kept, lines)

@@ -1,0 +1,110 @@
+"""Who votes while the members change (chapter 4)."""
+
+from __future__ import annotations
+
+from random import Random
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.replication.raft.follower import Follower
+from cartnet.replication.raft.messages import (
+    Admission,
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    RequestVoteReply,
+    Roster,
+    TimeoutNow,
+)
+from tests.replication.raft.replicas import TICKS, Replica, entries, settle, told
+
+
+def roster(index: int, voters: str, learners: str = "") -> Roster:
+    return Roster({n: f"{n}:1" for n in voters + learners}, tuple(learners), 4, index)
+
+
+class RosterTests(SynchronousTestCase):
+    """Replica a, of a group that a, b and c have founded."""
+
+    def setUp(self) -> None:
+        self.replica = Replica("a", ("a", "b", "c"), Random(1))
+        self.replica.start()
+        self.raft = self.replica.raft
+
+    def follow(self, voters: str, commit_index: int = 0) -> None:
+        entry = Entry(1, 1, msgspec.Raw(msgspec.json.encode(roster(1, voters))))
+        sent = AppendEntries(1, 0, 0, commit_index, (entry,), has_rosters=True)
+        told(self.replica, "b", sent)
+
+    def lead(self) -> None:
+        self.raft.become_candidate(handed_over=True)
+        told(self.replica, "b", RequestVoteReply(1, granted=True))
+        self.assertFalse(self.raft.may_change, "nothing of its term is committed")
+        self.acknowledge("b")
+
+    def acknowledge(self, name: str) -> None:
+        told(self.replica, name, AppendEntriesReply(1, self.raft.log.last_index))
+
+    def test_in_force_while_in_the_log(self) -> None:
+        self.follow("abcd")
+        self.assertEqual(self.raft.voters, tuple("abcd"))
+        self.assertEqual(self.raft.applied_roster.voters, tuple("abc"))
+
+        told(self.replica, "c", AppendEntries(2, 0, 0, 0, entries(2)))
+
+        self.assertEqual(self.raft.voters, tuple("abc"))
+
+    def test_the_removed_stand_until_that_is_committed(self) -> None:
+        self.follow("bc")
+        self.assertTrue(self.raft.may_campaign)
+        self.follow("bc", commit_index=1)
+        for _ in range(3 * TICKS.election):
+            self.raft.tick()
+
+        self.assertIsInstance(self.raft.role, Follower)
+        self.assertIsNone(self.raft.leader)
+
+    def test_only_voters_elect(self) -> None:
+        self.follow("bc")
+        self.raft.know("d")
+        self.raft.become_candidate(handed_over=True)
+        for name in "bdc":
+            self.assertFalse(self.raft.leads)
+            told(self.replica, name, RequestVoteReply(2, granted=True))
+
+        self.assertTrue(self.raft.leads)
+
+    def test_one_change_at_a_time_and_no_learner_commits_it(self) -> None:
+        self.lead()
+        for change in (roster(2, "abc", "d"), Admission("d", "d1")):
+            self.raft.change(change)
+            self.acknowledge("d")
+            self.assertFalse(self.raft.may_change)
+            self.acknowledge("b")
+            self.assertTrue(self.raft.may_change)
+
+    def test_a_removed_leader(self) -> None:
+        """It does not count itself, hands over, and goes even if nobody takes over."""
+        self.lead()
+        self.raft.change(roster(2, "bc"))
+        self.acknowledge("b")
+        self.assertEqual(self.raft.commit_index, 1)
+        self.acknowledge("c")
+        self.raft.tick()
+        self.assertIn(("b", TimeoutNow(1)), settle(self.replica))
+
+        for _ in range(TICKS.election):
+            self.acknowledge("b")
+            self.acknowledge("c")
+            self.raft.tick()
+
+        self.assertFalse(self.raft.leads)
+
+    def test_a_dropped_one_is_not_heard(self) -> None:
+        self.lead()
+        self.raft.know("d")
+        self.raft.drop("d")
+        self.acknowledge("d")
+
+        self.assertEqual(self.raft.match_index("d"), 0)

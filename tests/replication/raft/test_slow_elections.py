@@ -1,0 +1,69 @@
+"""Elections on disks that are slow compared with the election timeout (L1)."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+
+from cartnet.base.limits import TICK_SECONDS
+from tests.replication.raft.replicas import Replica
+
+
+def elect(voters: str, sync_seconds: dict[str, float], seed: int) -> tuple[float, int]:
+    """Return the seconds and the term in which a leader commits its first entry.
+
+    Every message takes one tick. The result is infinite after one minute.
+
+    :param sync_seconds: how long a sync takes on each voter that is running.
+    """
+    random = Random(seed)
+    replicas = {name: Replica(name, tuple(voters), random) for name in sync_seconds}
+    for name, replica in replicas.items():
+        for other in sorted(replicas.keys() - {name}):
+            replica.raft.peer_connected(other)
+    synced_at = dict.fromkeys(replicas, 0.0)
+    for tick in range(round(60 / TICK_SECONDS)):
+        now = tick * TICK_SECONDS
+        sent = []
+        for name, replica in replicas.items():
+            replica.raft.tick()
+            if replica.writing is not None and now >= synced_at[name]:
+                sent += [(name, *each) for each in replica.finish_write()]
+            sent += [(name, *each) for each in replica.speak()]
+            if ready := replica.begin_write():
+                synced_at[name] = now + ready.must_sync * sync_seconds[name]
+            if replica.raft.leads and replica.raft.commit_index:
+                return now, replica.raft.term
+        for sender, receiver, message in sent:
+            if receiver in replicas:
+                replicas[receiver].raft.step(sender, message)
+    return float("inf"), max(replica.raft.term for replica in replicas.values())
+
+
+@pytest.mark.parametrize("seconds", [0.3, 0.5, 1.9])
+@pytest.mark.parametrize(
+    ("voters", "running"),
+    [("abc", "abc"), ("abc", "bc"), ("abcd", "abc"), ("abcde", "abcde")],
+)
+def test_equally_slow_disks(voters: str, running: str, seconds: float) -> None:
+    """One term is enough. It takes three syncs: own vote, other votes, first entry."""
+    for seed in range(10):
+        took, term = elect(voters, dict.fromkeys(running, seconds), seed)
+
+        assert term == 1
+        assert took < 3 * seconds + 1
+
+
+@pytest.mark.parametrize("voters", ["abc", "abcd", "abcde"])
+def test_unequal_disks(voters: str) -> None:
+    """Fast voters do not keep restarting an election that needs a slow one."""
+    for seed in range(60):
+        random = Random(seed)
+        running = random.sample(voters, len(voters) // 2 + 1)
+        disks = {name: random.choice([0.005, 0.4, 0.9, 1.9]) for name in running}
+
+        took, _ = elect(voters, disks, seed)
+
+        # Votes can still split, and each further term costs two syncs.
+        assert took < 10 * max(disks.values()) + 1, disks

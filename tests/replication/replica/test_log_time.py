@@ -1,0 +1,92 @@
+"""The time that commands are stamped with, whatever single clocks say."""
+
+from __future__ import annotations
+
+from twisted.internet.task import Clock
+from twisted.logger import LogEvent, formatEvent
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.replication.replica.log_time import JUMP_SECONDS_MAX, LogTime
+from tests.replication.replica.listening import logger
+
+NOW = 1_700_000_000
+DAY = 86_400
+
+
+class Machine:
+    """A replica's clocks: one that may be wrong, one that counts from its start."""
+
+    def __init__(self, members: int, wrong_by: float = 0) -> None:
+        self.wrong_by = wrong_by
+        self.clock = Clock()
+        self.events: list[LogEvent] = []
+        self.time = LogTime(members, self.clock, self.wall, logger(self.events))
+
+    def wall(self) -> float:
+        return NOW + self.clock.seconds() + self.wrong_by
+
+    def hears(self, member: str, wrong_by: float) -> None:
+        right = NOW + self.clock.seconds()
+        self.time.heard(member, int(1000 * (right + wrong_by)))
+
+    def said(self) -> list[str]:
+        return [str(formatEvent(event)) for event in self.events]
+
+
+class LogTimeTests(SynchronousTestCase):
+    def test_one_wrong_clock(self) -> None:
+        """A leader whose clock is a day ahead stamps with the others' time, from the
+        moment that it has heard a majority."""
+        for members, others in ((3, (0.2, -0.3)), (3, (0.2,)), (5, (0.1, 0.2))):
+            leader = Machine(members, wrong_by=DAY)
+            for number, wrong_by in enumerate(others):
+                leader.hears(f"m{number}", wrong_by)
+
+            leader.clock.advance(100)
+
+            self.assertLess(abs(leader.time.now() - NOW - 100), 2)
+            (said,) = leader.said()
+            self.assertIn("is 86400 s ahead of the group's clocks", said)
+
+    def test_another_wrong_clock(self) -> None:
+        """It moves nobody's time either, back or forth."""
+        leader = Machine(3)
+        leader.hears("c", 0.4)
+        for wrong_by in (-DAY, DAY):
+            leader.hears("b", wrong_by)
+            self.assertLess(abs(leader.time.now() - NOW), 2)
+        self.assertEqual(leader.said(), [])
+
+    def test_follower(self) -> None:
+        """A follower goes by its leader, and says itself what its own clock says."""
+        follower = Machine(3, wrong_by=DAY)
+        follower.time.told(1000 * NOW)
+        follower.clock.advance(7)
+
+        self.assertEqual(follower.time.now(), NOW + 7)
+        self.assertEqual(follower.time.wall_ms, 1000 * (NOW + 7 + DAY))
+
+    def test_jumping_follower(self) -> None:
+        """A clock that jumps so far that keys would be forgotten is not passed on."""
+        follower = Machine(3)
+        year = 365 * DAY
+        for wrong_by, passed_on in ((60, 60), (year, 60), (-year, -year), (7, 7)):
+            follower.wrong_by = wrong_by
+            self.assertEqual(follower.time.wall_ms, 1000 * (NOW + passed_on))
+
+    def test_alone(self) -> None:
+        """Without others a clock may be corrected, but not jump."""
+        alone = Machine(1)
+        for corrections in range(1, 4):
+            alone.wrong_by = 0.9 * JUMP_SECONDS_MAX * corrections
+            self.assertEqual(alone.time.now(), NOW + int(alone.wrong_by))
+        before = alone.time.now()
+
+        alone.wrong_by += DAY
+
+        self.assertEqual(alone.time.now(), before)
+        alone.time.now()
+        (said,) = alone.said()
+        self.assertIn("ahead of what it was, and is not believed", said)
+        alone.wrong_by -= DAY
+        self.assertEqual(alone.time.now(), before)

@@ -1,0 +1,233 @@
+"""What a replica makes of a file that fails it."""
+
+from __future__ import annotations
+
+import sqlite3
+from contextlib import closing
+from functools import partial
+from itertools import pairwise
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, NoReturn, cast
+
+from twisted.internet.defer import Deferred, DeferredLock
+from twisted.internet.task import Clock
+from twisted.logger import LogEvent, Logger, formatEvent
+from twisted.python.failure import Failure
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import MARKER_SECONDS, RECOUNT_SECONDS, RECOUNT_SHARE_MAX
+from cartnet.replication.replica.driver import Outdated
+from cartnet.replication.replica.scrubber import (
+    Scrubber,
+    Turns,
+    condemns_file,
+    is_disk_trouble,
+)
+from cartnet.replication.storage.journal import Damaged
+from cartnet.replication.storage.storage import Closed
+from tests.replication.replica.listening import logger
+from tests.replication.storage.doubles import InlineDisk, sqlite, storage
+from tests.replication.storage.limited import no_descriptors
+
+
+class FailureTests(SynchronousTestCase):
+    """A file is set aside for what is wrong with it, never for what a disk refuses."""
+
+    def test_full_disk(self) -> None:
+        """SQLite's own word for a full file stops the replica and keeps the file."""
+        connection = sqlite3.connect(":memory:")
+        self.addCleanup(connection.close)
+        connection.execute("CREATE TABLE t (x)")
+        connection.execute("PRAGMA max_page_count = 2")
+        try:
+            connection.execute("INSERT INTO t VALUES (zeroblob(100000))")
+        except sqlite3.Error:
+            full = Failure()
+
+        self.assertTrue(is_disk_trouble(full))
+        self.assertFalse(condemns_file(full))
+
+    def test_damage(self) -> None:
+        """A checksum, the other replicas or SQLite may condemn a file."""
+        for error in (
+            Damaged("an entry"),
+            Outdated("the tables"),
+            sqlite3.DatabaseError("database disk image is malformed"),
+        ):
+            self.assertTrue(condemns_file(Failure(error)), error)
+            self.assertFalse(is_disk_trouble(Failure(error)), error)
+
+    def test_our_own_mistake(self) -> None:
+        """A broken belief is neither: its traceback is wanted."""
+        broken = Failure(AssertionError("a belief"))
+
+        self.assertFalse(condemns_file(broken))
+        self.assertFalse(is_disk_trouble(broken))
+
+
+class OverloadedLeader:
+    """As much of a driver as a scrubber sees, with no room for another proposal."""
+
+    raft = SimpleNamespace(
+        may_serve=True,
+        log=SimpleNamespace(last_index=1),
+        preference=SimpleNamespace(checked=True),
+    )
+    asked = 0
+
+    def propose(self, _: object) -> NoReturn:
+        self.asked += 1
+        raise Refused("overloaded", "too many writes wait")
+
+
+class MarkerTests(SynchronousTestCase):
+    """The entries at which digests are compared."""
+
+    def test_overloaded(self) -> None:
+        """A leader without room for a marker goes on, and tries again later."""
+        clock, driver, failures = Clock(), OverloadedLeader(), list[Failure]()
+        scrubber = Scrubber(
+            cast("Any", driver),
+            lambda: Deferred(),
+            DeferredLock(),
+            Turns(0, 3, clock.seconds),
+            clock,
+            failures.append,
+            Logger(),
+        )
+        scrubber.start()
+
+        clock.advance(MARKER_SECONDS)
+        driver.raft.log.last_index = 10
+        clock.advance(MARKER_SECONDS)
+
+        self.assertEqual((driver.asked, failures), (2, []))
+        scrubber.stop()
+
+
+class TurnTests(SynchronousTestCase):
+    def test_never_at_once(self) -> None:
+        """Members that began together count apart, each within its share of time."""
+        for members, took in ((3, 2.0), (3, 15.0), (5, 15.0), (3, 200.0)):
+            spans = []
+            for place in range(members):
+                clock, own = Clock(), took * (1 + place / 50)
+                turns = Turns(place, members, clock.seconds)
+                for _ in range(50):
+                    clock.advance(own)
+                    rest = turns.next_seconds(own)
+                    self.assertLessEqual(own / (own + rest), RECOUNT_SHARE_MAX)
+                    clock.advance(rest)
+                    spans.append((clock.seconds(), clock.seconds() + own))
+            for (_, end), (beginning, _) in pairwise(sorted(spans)):
+                self.assertLessEqual(end, beginning)
+
+
+class RecountTests(SynchronousTestCase):
+    """The recount of a file's tables, now and then."""
+
+    def setUp(self) -> None:
+        self.clock = Clock()
+        self.recounts = DeferredLock()
+        self.failures: list[Failure] = []
+        self.events: list[LogEvent] = []
+        self.path = Path(self.mktemp())
+        self.store = storage(self.path, InlineDisk())
+        self.successResultOf(self.store.open())
+
+    def tearDown(self) -> None:
+        self.successResultOf(self.store.close())
+
+    def scrubber(self, recount: Any) -> Scrubber:
+        scrubber = Scrubber(
+            cast("Any", OverloadedLeader()),
+            recount,
+            self.recounts,
+            Turns(0, 3, self.clock.seconds),
+            self.clock,
+            self.failures.append,
+            logger(self.events),
+        )
+        scrubber.start()
+        self.addCleanup(scrubber.stop)
+        return scrubber
+
+    def test_no_descriptors(self) -> None:
+        """A replica that cannot open its file once more goes on; what is wrong in it
+        is found when it can."""
+        self.scrubber(self.store.recount)
+        with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
+            connection.execute("UPDATE till SET sum = 7")
+
+        with no_descriptors():
+            self.clock.advance(RECOUNT_SECONDS)
+
+        self.assertEqual(self.failures, [])
+        said = [str(formatEvent(event)) for event in self.events]
+        self.assertEqual(len(said), 1, said)
+        self.assertIn("the tables cannot be recounted now, but later: ", said[0])
+        self.clock.advance(RECOUNT_SECONDS)
+        self.assertEqual([bool(each.check(Outdated)) for each in self.failures], [True])
+
+    def test_damaged(self) -> None:
+        """Where a checksum is wrong there is nothing to wait for."""
+        self.scrubber(self.store.recount)
+        with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
+            connection.execute("UPDATE hard_state SET commit_index = 7")
+
+        self.clock.advance(RECOUNT_SECONDS)
+
+        self.assertEqual([condemns_file(each) for each in self.failures], [True])
+        self.assertEqual(self.events, [])
+
+    def test_stopped(self) -> None:
+        """A recount that the replica's end cuts short is not spoken of."""
+        recounted: Deferred[Any] = Deferred()
+        scrubber = self.scrubber(lambda: recounted)
+        self.clock.advance(RECOUNT_SECONDS)
+        scrubber.stop()
+
+        recounted.errback(Closed())
+
+        self.assertEqual((self.failures, self.events), ([], []))
+
+    def test_one_at_a_time(self) -> None:
+        """The replicas of a process count one after the other, also where one of them
+        ends in the middle of it, or before its turn."""
+        counts: list[Deferred[Any]] = [Deferred() for _ in range(4)]
+        begun: list[int] = []
+
+        def count(number: int) -> Deferred[Any]:
+            begun.append(number)
+            return counts[number]
+
+        scrubbers = [self.scrubber(partial(count, number)) for number in range(4)]
+        self.clock.advance(RECOUNT_SECONDS)
+        self.assertEqual(begun, [0])
+        counts[0].callback(SimpleNamespace(difference=None))
+        self.assertEqual(begun, [0, 1])
+        scrubbers[2].stop()
+        scrubbers[1].stop()
+
+        self.assertEqual((begun, self.failures, self.events), ([0, 1, 3], [], []))
+
+    def test_large_tables(self) -> None:
+        """What takes long is done less often."""
+        counts: list[Deferred[Any]] = []
+
+        def count() -> Deferred[Any]:
+            counts.append(Deferred())
+            return counts[-1]
+
+        self.scrubber(count)
+        self.clock.advance(RECOUNT_SECONDS)
+        self.clock.advance(20.0)
+        counts[0].callback(SimpleNamespace(difference=None))
+        rest = 20.0 / RECOUNT_SHARE_MAX - 20.0
+        self.clock.pump([RECOUNT_SECONDS] * int(rest / RECOUNT_SECONDS))
+        self.assertEqual(len(counts), 1)
+
+        self.clock.pump([RECOUNT_SECONDS] * 2)
+        self.assertEqual(len(counts), 2)

@@ -1,0 +1,51 @@
+"""How many ticks have passed."""
+
+from __future__ import annotations
+
+from twisted.internet.task import Clock
+from twisted.python.failure import Failure
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.replication.replica.ticker import Ticker
+
+
+class TickerTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.clock = Clock()
+        self.ticks: list[int] = []
+        self.failures: list[Failure] = []
+        self.ticker = Ticker(self.clock, 0.25, self.tick, self.failures.append)
+        self.ticker.start()
+
+    def tick(self, count: int) -> None:
+        self.ticks.append(count)
+
+    def test_each(self) -> None:
+        """Each is heard of at its end, as long as it is not stopped."""
+        self.clock.pump([0.2, 0.05, 0.25, 0.25])
+        self.assertEqual(self.ticks, [1, 1, 1])
+        self.ticker.stop()
+        self.clock.advance(5)
+        self.assertEqual(self.ticks, [1, 1, 1])
+        self.assertEqual(self.clock.getDelayedCalls(), [])
+
+    def test_late(self) -> None:
+        """Those that were missed come together, and the next is on time."""
+        self.clock.advance(1.1)
+        self.assertEqual(self.ticks, [4])
+        self.clock.advance(0.1)
+        self.assertEqual(self.ticks, [4])
+        self.clock.advance(0.05)
+        self.assertEqual(self.ticks, [4, 1])
+
+    def test_stopped_within(self) -> None:
+        """Who is told may stop it, or fail: that is passed on, and was the last."""
+
+        def stop(_: int) -> None:
+            self.ticker.stop()
+            raise ValueError
+
+        self.patch(self.ticker, "_tick", stop)
+        self.clock.advance(0.25)
+        self.assertEqual([each.type for each in self.failures], [ValueError])
+        self.assertEqual(self.clock.getDelayedCalls(), [])

@@ -1,0 +1,119 @@
+"""Writes that do not wait for the reactor."""
+
+from __future__ import annotations
+
+import contextlib
+import socket
+from typing import Any
+
+from twisted.internet import reactor as _reactor
+from twisted.internet.defer import Deferred
+from twisted.internet.endpoints import TCP4ServerEndpoint
+from twisted.internet.protocol import Factory, Protocol
+from twisted.internet.task import deferLater
+from twisted.internet.threads import deferToThread
+from twisted.logger import Logger
+from twisted.trial.unittest import TestCase
+from typing_extensions import override
+
+from cartnet.replication.replica.fault_gate import Gate
+from cartnet.replication.replica.gated_environment import GatedNetwork
+from cartnet.replication.rpc.direct_write import Outbox, Outlet
+from cartnet.server.system_environment import SocketNetwork
+
+reactor: Any = _reactor
+
+
+class OutletTests(TestCase):
+    """What is written over a real connection."""
+
+    async def connect(self) -> tuple[Any, socket.socket]:
+        """Return the listening side's transport, and the other end."""
+        connected: Deferred[Any] = Deferred()
+
+        class Listening(Protocol):
+            @override
+            def connectionMade(self) -> None:
+                connected.callback(self.transport)
+
+        endpoint = TCP4ServerEndpoint(reactor, 0, interface="127.0.0.1")
+        port = await endpoint.listen(Factory.forProtocol(Listening))
+        self.addCleanup(port.stopListening)
+        other = socket.create_connection(("127.0.0.1", port.getHost().port))
+        self.addCleanup(other.close)
+        other.settimeout(30)
+        return await connected, other
+
+    async def test_at_once(self) -> None:
+        """A line has left before the reactor gets its turn."""
+        stream, other = await self.connect()
+
+        Outlet(stream).write(b"a line\n")
+
+        self.assertEqual(other.recv(100), b"a line\n")
+        stream.abortConnection()
+
+    async def test_dialled(self) -> None:
+        """What a replica has gathered leaves before a close, and not with a cut."""
+        for end, expected in (("loseConnection", b"a\nb\n"), ("abortConnection", b"")):
+            network = GatedNetwork(SocketNetwork(reactor), Gate("", reactor, Logger()))
+            server = socket.create_server(("127.0.0.1", 0))
+            self.addCleanup(server.close)
+            endpoint = network.client(f"127.0.0.1:{server.getsockname()[1]}")
+            stream = (await endpoint.connect(Factory.forProtocol(Protocol))).transport
+            other = server.accept()[0]
+            self.addCleanup(other.close)
+            other.settimeout(30)
+
+            stream.write(b"a\n")
+            stream.write(b"b\n")
+            getattr(stream, end)()
+
+            received = b""
+            with (
+                contextlib.suppress(ConnectionResetError),
+                other.makefile("rb", 0) as file,
+            ):
+                while more := await deferToThread(file.read, 100):
+                    received += more
+            self.assertEqual(received, expected)
+
+    async def test_slow_reader(self) -> None:
+        """Whoever reads late gets all of it, in order, and then the end."""
+        stream, other = await self.connect()
+        outlet = Outlet(stream)
+        lines = [b"%0999d\n" % number for number in range(10_000)]
+
+        for line in lines:
+            outlet.write(line)
+        stream.loseConnection()
+
+        with other.makefile("rb") as file:
+            self.assertEqual(await deferToThread(file.read), b"".join(lines))
+
+    async def test_gathered(self) -> None:
+        """An outbox writes all, in order, but for what it was told to drop."""
+        stream, other = await self.connect()
+        outbox, outlet = Outbox(), Outlet(stream)
+        lines = [b"%0999d\n" % number for number in range(10_000)]
+
+        outbox.write(outlet, b"dropped\n")
+        outbox.drop(outlet)
+        for line in lines:
+            outbox.write(outlet, line)
+        await deferLater(reactor, 0, stream.loseConnection)
+
+        with other.makefile("rb") as file:
+            self.assertEqual(await deferToThread(file.read), b"".join(lines))
+
+    async def test_lost(self) -> None:
+        """On a connection that is lost nothing is written, and nothing raised."""
+        stream, other = await self.connect()
+        outlet = Outlet(stream)
+        stream.abortConnection()
+        while stream.connected:
+            await deferLater(reactor, 0)
+
+        outlet.write(b"a line\n")
+
+        self.assertRaises(ConnectionResetError, other.recv, 1)

@@ -1,0 +1,303 @@
+"""Certificates say which replica a process is, and nobody can read along."""
+
+from __future__ import annotations
+
+import socket
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from OpenSSL import SSL
+from twisted.internet import reactor
+from twisted.internet.defer import Deferred
+from twisted.internet.endpoints import TCP4ServerEndpoint, connectProtocol
+from twisted.internet.protocol import Factory, Protocol
+from twisted.internet.task import Clock
+from twisted.internet.testing import StringTransport
+from twisted.internet.threads import deferToThread
+from twisted.protocols.tls import TLSMemoryBIOFactory
+from twisted.trial.unittest import TestCase
+from typing_extensions import override
+
+from cartnet.config.configuration import Tls
+from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.topology import Group, Member, Topology
+from cartnet.replication.replica.listener import Listener
+from cartnet.replication.rpc.dialer import Connection, dial
+from cartnet.replication.rpc.endpoints import listen
+from cartnet.replication.rpc.handshake import Handshake
+from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
+from cartnet.server.system_environment import SocketNetwork, outside
+from cartnet.tools import certificates
+from tests.replication.replica.listening import SECRETS, Host, identity, logger
+
+
+class Relay(Protocol):
+    """Passes all on that comes, and keeps it."""
+
+    def __init__(self, port: int, seen: list[bytes]) -> None:
+        self.seen = seen
+        self.other: Any = None
+        self.early: list[bytes] = []
+        if port:
+            back = Relay(0, seen)
+            back.other = self
+            endpoint = SocketNetwork(reactor).client(f"127.0.0.1:{port}")
+            connectProtocol(endpoint, back).addCallback(self.reached)
+
+    def reached(self, back: Relay) -> None:
+        self.other = back
+        back.transport.write(b"".join(self.early))
+
+    @override
+    def dataReceived(self, data: bytes) -> None:
+        self.seen.append(data)
+        if self.other is None:
+            self.early.append(data)
+        else:
+            self.other.transport.write(data)
+
+    @override
+    def connectionLost(self, reason: Any = None) -> None:
+        if self.other is not None:
+            self.other.transport.loseConnection()
+
+
+def version_of(port: int, newest: int) -> str:
+    """Meet a port as a client that knows no newer version, and say which it takes."""
+    context = SSL.Context(SSL.TLS_CLIENT_METHOD)
+    context.set_max_proto_version(newest)
+    context.set_cipher_list(b"DEFAULT:@SECLEVEL=0")  # It would not ask for old ones.
+    with socket.create_connection(("127.0.0.1", port)) as plain:
+        connection = SSL.Connection(context, plain)
+        connection.set_connect_state()
+        connection.do_handshake()
+        return connection.get_protocol_version_name()
+
+
+class ReplicaPortCase(TestCase):
+    """A replica's port behind a relay that listens."""
+
+    def setUp(self) -> None:
+        self.folder = Path(self.mktemp())
+        self.seen: list[bytes] = []
+        self.ports: list[Any] = []
+        self.lines: list[Any] = []
+
+    async def open(self, mode: str | None) -> None:
+        """Have s1r0 listen, which wants TLS or does not know it."""
+        edge = None if mode is None else self.credentials("s1r0", mode)
+        seams = replace(outside(reactor), edge=edge)
+        listener = Listener(Host(), seams, logger(self.lines), 3.0)
+        port = await self.listen(listener.factory)
+        relay = await self.listen(Factory.forProtocol(lambda: Relay(port, self.seen)))
+        self.addCleanup(listener.abort)
+        address = f"127.0.0.1:{relay}"
+        group = Group("s1", "shard", (Member("s1r0", address),))
+        self.topology = Topology("demo", (group,))
+        self.address = address
+
+    async def listen(self, factory: Any) -> int:
+        endpoint = TCP4ServerEndpoint(reactor, 0, interface="127.0.0.1")
+        port = await endpoint.listen(factory)
+        self.addCleanup(port.stopListening)
+        return int(port.getHost().port)
+
+    def credentials(self, name: str, mode: str, folder: Path | None = None) -> Any:
+        return Credentials(self.tls(mode, folder), name)
+
+    def tls(self, mode: Any, folder: Path | None = None) -> Tls:
+        folder = folder or self.folder
+        paths = [folder / each for each in ("{replica}.pem", "{replica}-key.pem")]
+        return Tls(mode, *paths, self.folder / "authority.pem")
+
+    def dial(self, credentials: Any, name: str = "s1r1") -> Deferred[Connection]:
+        network: Any = SocketNetwork(reactor)
+        if credentials is not None:
+            seams = outside(reactor)
+            network = SecureNetwork(
+                network, credentials, Book(self.topology), seams.clock
+            )
+        self.network = network
+        return self.again(name)
+
+    def again(self, name: str = "s1r1", **other: Any) -> Deferred[Connection]:
+        handshake = Handshake(
+            "dialer",
+            lambda: msgspec.structs.replace(identity(name), **other),
+            "x" * 32,
+            SECRETS,
+            lambda _: None,
+        )
+        endpoint = self.network.client(self.address)
+        dialling = dial(
+            endpoint, handshake, outside(reactor).clock, lambda _: None, lambda: None
+        )
+        return dialling.addCallback(self.dialled)
+
+    def dialled(self, connection: Connection) -> Connection:
+        self.addCleanup(connection.abort)
+        return connection
+
+    async def refused(self, dialling: Deferred[Connection]) -> str:
+        try:
+            await dialling
+        except Exception as error:
+            return str(error)
+        raise AssertionError("it was let in")
+
+
+class TlsTests(ReplicaPortCase):
+    """With the certificates of ``cartnet certs``."""
+
+    @override
+    def setUp(self) -> None:
+        super().setUp()
+        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 1)
+
+    def test_renewed_file_by_file(self) -> None:
+        """While new files come, the old ones go on; then the new ones count."""
+        own = self.credentials("s1r0", "required")
+        paths = [self.folder / each for each in ("s1r0.pem", "s1r0-key.pem")]
+        for path in paths:
+            path.unlink()
+        old = own._own["certificate"]
+        own.of_dialler("s1r1")
+        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 90)
+        certificate = paths[0].read_bytes()
+        paths[0].write_bytes(certificate[:200])
+        own.of_port()
+        self.assertEqual(own._own["certificate"], old)
+
+        paths[0].write_bytes(certificate)
+        own.of_port()
+        self.assertNotEqual(own._own["certificate"], old)
+
+    async def test_nothing_is_readable(self) -> None:
+        """Two replicas meet, and whoever listens in between learns no word of it."""
+        await self.open("required")
+        connection = await self.dial(self.credentials("s1r1", "required"))
+
+        self.assertEqual(connection.peer.replica, "s1r0")
+        self.assertGreater(len(b"".join(self.seen)), 1_000)
+        self.assertNotIn(b"hello", b"".join(self.seen))
+        self.assertNotIn(b"s1r1", b"".join(self.seen))
+
+    async def test_closed_while_much_is_unsent(self) -> None:
+        """The dialler hears of the end, though its writes were paused just then."""
+        lost: Deferred[None] = Deferred()
+
+        class Leaving(Protocol):
+            @override
+            def dataReceived(self, data: bytes) -> None:
+                self.transport.write(b"bye")
+                self.transport.loseConnection()
+
+        class Sending(Protocol):
+            @override
+            def dataReceived(self, data: bytes) -> None:
+                self.transport.registerProducer(StringTransport(), True)
+                self.transport.write(bytes(100_000))
+
+            @override
+            def connectionLost(self, reason: Any = None) -> None:
+                lost.callback(None)
+
+        own = self.credentials("s1r0", "required")
+        leaving = TLSMemoryBIOFactory(
+            own.of_port(), False, Factory.forProtocol(Leaving)
+        )
+        address = f"127.0.0.1:{await self.listen(leaving)}"
+        book = Book(
+            Topology("demo", (Group("s1", "shard", (Member("s1r0", address),)),))
+        )
+        network = SecureNetwork(SocketNetwork(reactor), own, book, Clock())
+        sending = await connectProtocol(network.client(address), Sending())
+        sending.transport.write(b"hello")
+
+        self.assertIsNone(await lost.addTimeout(15, outside(reactor).clock))
+
+    async def test_calls_in_another_name(self) -> None:
+        """Who sends requests as a replica has its certificate, too; a tool has any."""
+        await self.open("required")
+        await self.dial(self.credentials("s1r1", "required"))
+        await self.again(replica="admin", purpose="client")
+
+        why = await self.refused(self.again(replica="lb0", purpose="client"))
+        self.assertIn("its certificate is for s1r1", why)
+
+    async def test_old_versions(self) -> None:
+        """Neither a replica nor a console speaks TLS that can be broken."""
+        await self.open("required")
+        files = f"{self.folder}/s1r0-key.pem:certKey={self.folder}/s1r0.pem"
+        text = f"ssl:0:interface=127.0.0.1:privateKey={files}"
+        console = listen(reactor, text, Factory.forProtocol(Protocol), "console")
+        self.addCleanup(console.stopListening)
+        ports = [int(self.address.rpartition(":")[2]), console.getHost().port]
+        for port in ports:
+            taken = await deferToThread(version_of, port, SSL.TLS1_2_VERSION)
+            self.assertEqual(taken, "TLSv1.2")
+            for old in (SSL.TLS1_VERSION, SSL.TLS1_1_VERSION):
+                with self.assertRaisesRegex(SSL.Error, "protocol version"):
+                    await deferToThread(version_of, port, old)
+        self.flushWarnings()  # Twisted's own, of how it reads a console's key.
+
+    async def test_open_key(self) -> None:
+        """A key that others may read is none: its replica does not start."""
+        key = self.folder / "s1r0-key.pem"
+        key.chmod(0o644)
+        with self.assertRaisesRegex(ValueError, f"others may read {key}: chmod 600"):
+            self.credentials("s1r0", "required")
+
+        key.chmod(0o600)
+        self.credentials("s1r0", "required")
+
+    async def test_another_name(self) -> None:
+        """Whoever knows the secret, but shows another replica's certificate, stays
+        out; and so does who has none."""
+        await self.open("required")
+        certificates.make(self.folder, "demo", ["s1r2"], 1)
+        said = await self.refused(self.dial(self.credentials("s1r2", "required")))
+        self.assertIn("its certificate is for s1r2", said)
+
+    async def test_another_authority(self) -> None:
+        """A certificate that somebody has made for themselves opens nothing."""
+        await self.open("required")
+        own = Path(self.mktemp())
+        certificates.make(own, "demo", ["s1r1"], 1)
+        await self.refused(self.dial(self.credentials("s1r1", "required", own)))
+
+        self.assertNotIn(b"hello", b"".join(self.seen))
+
+    async def test_expired(self) -> None:
+        """A certificate is of no use once its days are over."""
+        await self.open("required")
+        certificates.make(self.folder, "demo", ["old"], -1 / 48)
+        for end in (".pem", "-key.pem"):
+            (self.folder / f"old{end}").replace(self.folder / f"s1r1{end}")
+        said = await self.refused(self.dial(self.credentials("s1r1", "required")))
+        self.assertRegex(said, "TLS: .*certificate expired")
+
+    async def test_renewed(self) -> None:
+        """New files count from the next connection on."""
+        await self.open("required")
+        credentials = self.credentials("s1r1", "required")
+        for end in (".pem", "-key.pem"):
+            (self.folder / f"s1r1{end}").unlink()
+        certificates.make(self.folder, "demo", ["s1r1"], 1)
+        before = credentials._own["certificate"].serial_number
+        await self.dial(credentials)
+
+        self.assertNotEqual(credentials._own["certificate"].serial_number, before)
+
+    async def test_offered(self) -> None:
+        """Process by process a cluster goes over to TLS: who offers it speaks without
+        to who does not know it, and the other way round."""
+        await self.open(None)
+        await self.refused(self.dial(self.credentials("s1r1", "offered")))
+        first = await self.again()
+        await self.open("offered")
+        second = await self.dial(None)
+
+        self.assertEqual((first.peer.replica, second.peer.replica), ("s1r0",) * 2)

@@ -1,0 +1,140 @@
+"""A machine small enough to check by hand, and a disk without threads."""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+from twisted.internet.defer import Deferred, fail, succeed
+
+from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.messages import Entry
+from cartnet.replication.storage import join_marker
+from cartnet.replication.storage.database import library
+from cartnet.replication.storage.storage import Owner, Storage
+from cartnet.shop.machines.results import Assigned
+from cartnet.shop.machines.state import Group
+
+if TYPE_CHECKING:
+    from cartnet.base.environment import Cursor, Disk
+    from cartnet.replication.objects.machine import Answer, Machine
+
+# Two libraries in one process do not see each other's locks.
+sqlite: Any = importlib.import_module(library()[0])
+
+OWNER = Owner(
+    cluster="demo",
+    group="s1",
+    replica="s1r0",
+    members=(("s1r0", "127.0.0.1:5005"), ("s1r1", "127.0.0.1:5006")),
+    members_hash="5e1f",
+)
+
+
+@stored("till", "one", always=True, kept=True)
+class Contents(msgspec.Struct, frozen=True):
+    one: int = 1
+    sum: int = 0
+    commands: int = 0
+
+
+class Till:
+    """Adds every command, a JSON integer, to one sum, and counts the commands."""
+
+    kinds = (Group, Contents)
+
+    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+        amount = int(bytes(payload))
+        held = tables.get(Contents, 1)
+        assert held is not None
+        tables.put(Contents(1, held.sum + amount, held.commands + 1))
+        return Assigned(shard=f"{index}:{amount}")
+
+
+def till(cursor: Cursor) -> tuple[int, int]:
+    """Query the sum and the number of commands."""
+    cursor.execute("SELECT sum, commands FROM till")
+    total, commands = cursor.fetchone()
+    return total, commands
+
+
+def entry(index: int, term: int = 1, command: bytes = b"1") -> Entry:
+    return Entry(index, term, msgspec.Raw(command))
+
+
+def numbered(first: int, last: int, term: int = 1) -> tuple[Entry, ...]:
+    """Entries whose command is their own index."""
+    return tuple(
+        entry(index, term, str(index).encode()) for index in range(first, last + 1)
+    )
+
+
+def storage(
+    path: Path, disk: Disk, machine: Machine | None = None, owner: Owner = OWNER
+) -> Storage:
+    return Storage(path, disk, machine or Till(), owner, lambda count: b"\x07" * count)
+
+
+class InlineWorker:
+    """Runs every job at once, in the caller's thread."""
+
+    def __init__(self, connection: Any, set_up: Callable[[], object]) -> None:
+        self._connection = connection
+        self._set_up = set_up
+        self.jobs: list[Any] = []
+
+    def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
+        self.jobs.append(job)
+        try:
+            if len(self.jobs) == 1:
+                self._set_up()
+            return succeed(job(self._connection))
+        except Exception:
+            return fail()
+
+    def interrupt(self) -> None:
+        """No statement is ever in hand when somebody else runs."""
+
+    def close(self) -> Deferred[None]:
+        self._connection.close()
+        return succeed(None)
+
+
+class InlineDisk:
+    """Real files, no threads; ``wrap`` may put something around each writer."""
+
+    def __init__(self, wrap: Callable[[Any], Any] = lambda connection: connection):
+        self._wrap = wrap
+        self.workers: list[InlineWorker] = []
+
+    def open(self, path: Path, *, read_only: bool) -> InlineWorker:
+        connection = sqlite.connect(path, isolation_level=None)
+        # Faults are injected where statements begin and end; syncing would add
+        # nothing but time.
+        set_up = partial(connection.execute, "PRAGMA journal_mode = WAL")
+        worker = InlineWorker(
+            connection if read_only else self._wrap(connection), set_up
+        )
+        self.workers.append(worker)
+        return worker
+
+    def mark(self, path: Path, epoch: int) -> None:
+        join_marker.write(path, epoch)
+
+    def marked(self, path: Path) -> int | None:
+        return join_marker.read(path)
+
+    def rest(self) -> None:
+        """There is one thread."""
+
+
+def read_flushed(store: Storage, query: Callable[[Any], Any]) -> Deferred[Any]:
+    """Run a query over tables that hold all that was applied."""
+    if store.flushed:
+        return store.read(query)
+    return store.flush().addCallback(lambda _: store.read(query))

@@ -1,0 +1,238 @@
+"""Tables that a later version has changed, on every way that leads there."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet import __version__
+from cartnet.base import versions
+from cartnet.base.environment import Cursor
+from cartnet.replication.objects import group
+from cartnet.replication.objects.layout import TABLES
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.messages import Entry, HardState
+from cartnet.replication.storage import digest, owner, schema
+from cartnet.replication.storage.storage import Recovered, Storage, Write, Written
+from cartnet.shop.machines.commands import (
+    AddToCart,
+    BeginCheckout,
+    Command,
+    CreateAccount,
+    Found,
+    OpenSession,
+    Stamped,
+)
+from tests.replication.storage.doubles import InlineDisk, entry, read_flushed, storage
+
+
+def upgrading(version: int) -> bytes:
+    return b'{"upgrade":%d}' % version
+
+
+UPGRADE = upgrading(versions.NEWEST)
+SHOPPING: tuple[Command, ...] = (
+    Found("feed"),
+    CreateAccount("ada", "hash", None),
+    OpenSession("ada", "hash", "session"),
+    AddToCart("session", None, "A", 1),
+)
+
+
+def commands(*made: Command, first: int = 1) -> tuple[Entry, ...]:
+    encoded = [msgspec.json.encode(Stamped(7, command)) for command in made]
+    return tuple(entry(at, 1, line) for at, line in enumerate(encoded, first))
+
+
+def rows(table: str) -> Any:
+    def query(cursor: Cursor) -> list[Any]:
+        cursor.execute(f"SELECT * FROM {table}")
+        return cursor.fetchall()
+
+    return query
+
+
+def version(cursor: Cursor) -> int:
+    return group.version(Tables(cursor))
+
+
+class ApplyingTests(SynchronousTestCase):
+    """A shard's replica, before and after an upgrade."""
+
+    def setUp(self) -> None:
+        self.folder = Path(self.mktemp())
+        self.folder.mkdir()
+        self.store, self.recovered = self.opened("s1r0")
+
+    def opened(self, name: str) -> tuple[Storage, Recovered]:
+        store = storage(self.folder / f"{name}.db", InlineDisk(), machine_for("shard"))
+        recovered = self.successResultOf(store.open())
+        self.addCleanup(store.close)
+        return store, recovered
+
+    def apply(self, *entries: Entry, store: Storage | None = None) -> Written:
+        write = Write(HardState(1), entries, entries[-1].index, flush=True)
+        return self.successResultOf((store or self.store).write(write))
+
+    def read(self, query: Any, store: Storage | None = None) -> Any:
+        return self.successResultOf(read_flushed(store or self.store, query))
+
+    def assert_sound(self, store: Storage | None = None) -> None:
+        """A count of all rows finds what was kept as rows changed."""
+        found = self.successResultOf((store or self.store).recount())
+        self.assertIsNone(found.difference)
+
+    def order(self, index: int) -> None:
+        """Begin an order that has a value in the new column."""
+        self.apply(*commands(BeginCheckout("session", None, None, 1), first=index))
+
+    def test_begins_as_the_first_release(self) -> None:
+        """A fresh file has the first release's tables: the log changes them."""
+        self.assertEqual(self.recovered.version, versions.FIRST)
+        self.assertEqual(self.read(rows("machine")), [(1, None, 0)])
+
+    def test_upgrade(self) -> None:
+        """An entry adds the columns; what is in them counts from then on."""
+        self.apply(*commands(*SHOPPING))
+        written = self.apply(entry(5, 1, UPGRADE))
+        self.assertEqual(written.version, versions.NEWEST)
+        self.assert_sound()
+
+        self.order(6)
+
+        (order,) = self.read(rows("orders"))
+        self.assertEqual(order[:8], (6, "feed-6", "ada", None, None, None, None, 1))
+        self.assert_sound()
+
+    def test_twice(self) -> None:
+        """Two leaders may have proposed it: the second entry changes nothing."""
+        self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
+        before = self.read(digest.digest_at)[1]
+
+        self.apply(entry(6, 1, UPGRADE))
+
+        self.assertEqual(self.read(digest.digest_at), (6, before))
+
+    def test_rows_from_before(self) -> None:
+        """New columns change no row: of the digest only the version is news."""
+        self.apply(*commands(*SHOPPING, BeginCheckout("session", None, None)))
+        orders = self.read(rows("orders"))
+        self.apply(entry(6, 1, UPGRADE))
+
+        (row,) = self.read(rows("orders"))
+        added = TABLES["orders"].columns[len(orders[0]) :]
+        self.assertEqual(row, (*orders[0], *(column.default for column in added)))
+        old, new = (("orders", *each) for each in (orders[0], row))
+        self.assertEqual(digest.row_hash(old), digest.row_hash(new))
+        changed = (*old, 0, *new[len(old) + 1 :])
+        self.assertNotEqual(
+            digest.row_hash(new), digest.row_hash(changed), "0 is a value"
+        )
+
+    def test_one_version_after_the_other(self) -> None:
+        """Whoever comes by way of an older version has the same tables in the end."""
+        steps = range(versions.FIRST + 1, versions.NEWEST + 1)
+        other, _ = self.opened("other")
+        self.apply(*commands(*SHOPPING))
+        self.apply(*commands(*SHOPPING), store=other)
+        for index, step in enumerate(steps, len(SHOPPING) + 1):
+            whole = versions.NEWEST if step == steps[-1] else versions.FIRST
+            self.apply(entry(index, 1, upgrading(whole)))
+            self.apply(entry(index, 1, upgrading(step)), store=other)
+
+        self.assertEqual(
+            self.read(digest.digest_at), self.read(digest.digest_at, other)
+        )
+        self.assertEqual(self.read(columns), self.read(columns, other))
+
+    def test_restart(self) -> None:
+        """The file opens again, at its version, with all its rows."""
+        self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
+        self.order(6)
+        self.successResultOf(self.store.close())
+
+        self.store, recovered = self.opened("s1r0")
+
+        self.assertEqual(recovered.version, versions.NEWEST)
+        self.assert_sound()
+
+    def test_snapshot(self) -> None:
+        """A replica that is behind the upgrade gets its tables by a snapshot."""
+        self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
+        self.order(6)
+        copy = self.successResultOf(self.store.snapshot())
+        self.addCleanup(copy.close)
+        behind, _ = self.opened("behind")
+        self.apply(*commands(*SHOPPING[:2]), store=behind)
+
+        for part in range(copy.parts):
+            self.successResultOf(behind.stage(part, copy.part(part)))
+        installed = behind.install(
+            copy.last_index, copy.last_term, {}, copy.digest, copy.version
+        )
+
+        self.assertTrue(self.successResultOf(installed))
+        for table in ("machine", "orders", "accounts"):
+            self.assertEqual(self.read(rows(table), behind), self.read(rows(table)))
+        self.assertEqual(self.read(version, behind), versions.NEWEST)
+        self.assert_sound(behind)
+        self.successResultOf(behind.close())
+        self.opened("behind")
+
+    def test_columns(self) -> None:
+        """A table has the columns of its struct, in their order."""
+        self.apply(entry(1, 1, UPGRADE))
+
+        found = self.read(columns)
+        expected = {
+            name: [each.name for each in TABLES[name].columns] for name in found
+        }
+        self.assertEqual(found, expected)
+
+
+def columns(cursor: Cursor) -> dict[str, list[str]]:
+    """The names of all tables' columns."""
+    found = {}
+    for table in schema.machine_tables(cursor):
+        cursor.execute(f"PRAGMA table_info({table})")
+        found[table] = [row[1] for row in cursor.fetchall()]
+    return found
+
+
+class FormatTests(SynchronousTestCase):
+    """What a file says of itself."""
+
+    def test_an_older_file(self) -> None:
+        """Opening it makes it one of this release's; its tables stay as they are."""
+        path = Path(self.mktemp())
+        store = storage(path, InlineDisk())
+        self.successResultOf(store.open())
+        save = store.write(Write(HardState(1), (entry(1),), 1))
+        self.successResultOf(save)
+        before = self.successResultOf(read_flushed(store, rows("till")))
+        self.successResultOf(store.close())
+        worker = InlineDisk().open(path, read_only=False)
+        self.addCleanup(worker.close)
+
+        def age(connection: Any) -> None:
+            cursor = connection.cursor()
+            owner.save(cursor, "format", str(versions.FIRST))
+            owner.save(cursor, "release", "")
+
+        self.successResultOf(worker.run(age))
+
+        again = storage(path, InlineDisk())
+        self.successResultOf(again.open())
+        self.addCleanup(again.close)
+
+        meta = self.successResultOf(read_flushed(again, owner.read))
+        self.assertEqual(
+            (meta["format"], meta["release"]), (str(versions.NEWEST), __version__)
+        )
+        self.assertEqual(
+            self.successResultOf(read_flushed(again, rows("till"))), before
+        )

@@ -1,0 +1,92 @@
+"""What a reader has found stays in memory, unless it may be old by then."""
+
+import pytest
+from msgspec.json import encode
+from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
+
+from cartnet.base.limits import KEYS_PER_USER_MAX
+from cartnet.replication.objects import tables
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.tables import NotInMemory
+from cartnet.replication.storage.read_ahead import newest_sessions, read_some
+from cartnet.replication.storage.storage import Write
+from cartnet.replication.storage.transaction import Writer
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.machines.commands import AddToCart, RemoveFromCart, Stamped
+from cartnet.shop.machines.state import Session
+from tests.replication.storage.doubles import Contents, InlineDisk, entry, storage
+from tests.shop import feeding
+
+
+def total(objects):
+    return objects.get(Contents, 1).sum
+
+
+@pytest.fixture
+def reading(tmp_path):
+    """A storage whose reader has read an empty till, and what lets it say so."""
+    disk = InlineDisk()
+    store = storage(tmp_path / "till.db", disk)
+    store.open()
+    reader, heard = disk.workers[-1], Deferred()
+    run = reader.run
+    reader.run = lambda job: run(job).addCallback(
+        lambda found: heard.addCallback(lambda _: found)
+    )
+    store.read_objects(total, Failure.raiseException)
+    yield store, lambda: heard.callback(None)
+    store.close()
+
+
+def test_kept(reading):
+    store, finish = reading
+    with pytest.raises(NotInMemory):
+        store.glance(total)
+    finish()
+    assert store.glance(total) == 0
+
+
+def test_changed_meanwhile(reading):
+    store, finish = reading
+    store.write(Write(entries=(entry(1),), commit_index=1, flush=True))
+    finish()
+    assert store.glance(total) == 1
+
+
+def test_changed_and_forgotten_meanwhile(reading, monkeypatch):
+    store, finish = reading
+    with monkeypatch.context() as patched:
+        patched.setattr(tables, "OBJECTS_KEPT_MAX", 0)
+        store.write(Write(entries=(entry(1),), commit_index=1, flush=True))
+    finish()
+    with pytest.raises(NotInMemory):
+        store.glance(total)
+
+
+def test_made_up_sessions_take_no_room(tmp_path):
+    store = storage(tmp_path / "s.db", InlineDisk(), machine_for("shard"))
+    store.open()
+    store.read_objects(
+        lambda objects: objects.get(Session, "made up"), Failure.raiseException
+    )
+    with pytest.raises(NotInMemory):
+        store.glance(lambda objects: objects.get(Session, "made up"))
+    store.close()
+
+
+def test_read_ahead_in_small_steps():
+    """A user with many keys is a step's work alone; an add then needs no table."""
+    shard = feeding.shard()
+    sessions = [shard.log_in(name) for name in ("ada", "bob")]
+    for number in range(KEYS_PER_USER_MAX):
+        shard.do(RemoveFromCart(sessions[1], f"k{number}", "A"))
+    writer = Writer().begin(shard.replica.cursor)
+    accounts.advance(writer.tables, shard.time)
+    add = encode(Stamped(shard.time, AddToCart(sessions[0], "new", "A", 1)))
+    unread = newest_sessions(writer.cursor)
+
+    read_some(writer, unread)
+    assert unread == sessions[:1]
+    read_some(writer, unread)
+    assert writer.objects.attempt(shard.replica.machine.apply, 9_999, add).version == 1

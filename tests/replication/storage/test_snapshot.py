@@ -1,0 +1,203 @@
+"""Tables as they are copied out, and put in place of others."""
+
+from __future__ import annotations
+
+import errno
+import tempfile
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.replication.raft.messages import HardState
+from cartnet.replication.storage import digest, snapshot
+from cartnet.replication.storage.storage import Closed, Storage, Write
+from tests.replication.storage.doubles import (
+    InlineDisk,
+    numbered,
+    read_flushed,
+    sqlite,
+    storage,
+    till,
+)
+from tests.replication.storage.limited import no_room
+
+
+class TakeTests(SynchronousTestCase):
+    def test_cut_off(self) -> None:
+        """A copy that cannot be finished leaves no file open."""
+        path = Path(self.mktemp())
+        store = storage(path, InlineDisk())
+        self.successResultOf(store.open())
+        self.successResultOf(store.close())
+        files: list[Any] = []
+
+        def opened(size_max: int) -> Any:
+            file = tempfile.SpooledTemporaryFile(size_max)  # noqa: SIM115 # kept open
+            files.append(file)
+            return file
+
+        self.patch(snapshot, "SpooledTemporaryFile", opened)
+        with closing(sqlite.connect(path)) as connection:
+            connection.execute("UPDATE till SET sum = 0.5")
+            with self.assertRaises(AssertionError):
+                snapshot.take(connection.cursor())
+
+        self.assertEqual([file.closed for file in files], [True])
+
+    def test_no_room(self) -> None:
+        """A copy for which the disk has no room fails when it is made, not where a
+        part of it is sent."""
+        path = Path(self.mktemp())
+        store = storage(path, InlineDisk())
+        self.successResultOf(store.open())
+        self.patch(snapshot, "SNAPSHOT_MEMORY_BYTES_MAX", 1)
+        self.patch(snapshot, "SNAPSHOT_PART_BYTES_MAX", 1)
+        copy = self.successResultOf(store.snapshot())
+        size = sum(len(copy.part(number)) for number in range(copy.parts))
+        copy.close()
+
+        with no_room(above=size - 1):
+            failure = self.failureResultOf(store.snapshot(), OSError)
+
+        self.assertEqual(failure.value.errno, errno.EFBIG)
+        self.successResultOf(store.snapshot()).close()
+        self.successResultOf(store.close())
+
+
+class InstallTests(SynchronousTestCase):
+    """The rows of one file, on their way to another that holds less."""
+
+    def setUp(self) -> None:
+        folder = Path(self.mktemp())
+        folder.mkdir()
+        self.path = folder / "to.db"
+        self.source = self.filled(folder / "from.db", 5)
+        self.store = self.filled(self.path, 2)
+        self.copy = self.successResultOf(self.source.snapshot())
+
+    def tearDown(self) -> None:
+        self.copy.close()
+        for store in (self.source, self.store):
+            self.successResultOf(store.close())
+
+    def filled(self, path: Path, count: int) -> Storage:
+        store = storage(path, InlineDisk())
+        self.successResultOf(store.open())
+        entries = numbered(1, count)
+        self.successResultOf(
+            store.write(Write(HardState(1), entries, count, flush=True))
+        )
+        return store
+
+    def install(self, *parts: bytes, expected: str | None = None) -> bool:
+        """Install what came in place of the copy's parts."""
+        for number, part in enumerate(parts):
+            self.successResultOf(self.store.stage(number, part))
+        copy = self.copy
+        return self.successResultOf(
+            self.store.install(
+                copy.last_index,
+                copy.last_term,
+                {"s1r1": "f"},
+                expected or copy.digest,
+                copy.version,
+            )
+        )
+
+    def assert_holds(self, total: int, count: int) -> None:
+        """The file is sound, and holds ``count`` commands."""
+        self.assertEqual(
+            self.successResultOf(read_flushed(self.store, till)), (total, count)
+        )
+        found = self.successResultOf(self.store.recount())
+        self.assertEqual((found.applied_index, found.difference), (count, None))
+
+    def test_sound(self) -> None:
+        """Rows that fit their digest are in place, and so are the founders."""
+        self.assertTrue(self.install(self.copy.part(0)))
+
+        self.assert_holds(15, 5)
+        self.successResultOf(self.store.close())
+        self.store = storage(self.path, InlineDisk())
+        recovered = self.successResultOf(self.store.open())
+        self.assertEqual(recovered.founders, {"s1r1": "f"})
+        self.assertEqual((recovered.base_index, recovered.last_index), (5, 5))
+
+    def test_rows_that_no_table_takes(self) -> None:
+        """They are dropped, however well they fit their digest, and all else stays."""
+        unfit: tuple[Any, ...] = (
+            [("till", [[1, None, 5]])],
+            [("till", [[1, 16]])],
+            [("till", [[1, 16, 5], [1, 16, 5, 5]])],
+            [("log", [[1, 1, "", 0]])],
+            [("till(one, sum, commands)", [[1, 16, 5]])],
+        )
+        for parts in unfit:
+            self.assertFalse(self.install_digested(parts), parts)
+            self.assert_holds(3, 2)
+        self.assertTrue(self.install(self.copy.part(0)))
+
+    def test_a_later_releases_table(self) -> None:
+        """A snapshot may name a table that is not here, as long as it is empty: only a
+        later version's commands fill it."""
+        rows = [("machine", [[1, None, 0]]), ("till", [[1, 16, 5]]), ("wishes", [])]
+
+        self.assertTrue(self.install_digested(rows))
+
+        self.assert_holds(16, 5)
+
+    def install_digested(self, tables: Any) -> bool:
+        """Install rows under the very digest that they have."""
+        hashes = [
+            digest.row_hash((name, *row)) for name, rows in tables for row in rows
+        ]
+        total = digest.in_hex(sum(hashes))
+        return self.install(msgspec.json.encode(tables), expected=total)
+
+    def test_no_rows_at_all(self) -> None:
+        """What is no table is dropped like any other difference."""
+        for part in (
+            b'{"till":1}',
+            b'[["till",[[1.5,[]]]]]',
+            b'[["till",["\\ud800"]]]',
+        ):
+            self.assertFalse(self.install(part), part)
+        self.assert_holds(3, 2)
+
+    def test_ended(self) -> None:
+        """An installation looks between tables and parts whether it is still wanted;
+        one that has ended leaves the file as it was."""
+        for wanted in (0, 1, 2):
+            looks = iter(range(wanted))
+
+            def goes_on(looks: Iterator[int] = looks) -> None:
+                if next(looks, None) is None:
+                    raise Closed
+
+            self.patch(self.store, "_check_goes_on", goes_on)
+            self.successResultOf(self.store.stage(0, self.copy.part(0)))
+            installing = self.store.install(5, 1, {}, self.copy.digest, 2)
+            self.failureResultOf(installing, Closed)
+            self.successResultOf(self.store.close())
+            self.store = storage(self.path, InlineDisk())
+            self.successResultOf(self.store.open())
+            self.assert_holds(3, 2)
+
+    def test_unsound(self) -> None:
+        """Rows unlike their digest, or unlike any that a table takes, change nothing:
+        the file goes on, with all that it held, and takes what is sound."""
+        for row in ([1, 16, 5], [1, None, 5]):
+            unsound = msgspec.json.encode([("till", [row])])
+            self.assertFalse(self.install(unsound), row)
+
+        self.assert_holds(3, 2)
+        self.successResultOf(
+            self.store.write(Write(None, numbered(3, 3), 3, flush=True))
+        )
+        self.assert_holds(6, 3)
+        self.assertTrue(self.install(self.copy.part(0)))
+        self.assert_holds(15, 5)

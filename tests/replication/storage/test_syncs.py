@@ -1,0 +1,65 @@
+"""Syncs that have failed, whether SQLite says so or not."""
+
+from __future__ import annotations
+
+import errno
+import os
+from pathlib import Path
+from typing import Any
+
+from twisted.internet import reactor
+from twisted.trial.unittest import TestCase
+from typing_extensions import override
+
+from cartnet.replication.storage.database import ThreadedDisk
+from cartnet.replication.storage.syncs import TRANSACTIONS_UNCHECKED_MAX, SyncFailed
+from tests.replication.storage.doubles import sqlite
+
+
+def fail(connection: Any) -> None:
+    """Do what SQLite refuses, for whatever reason."""
+    connection.execute("no SQL")
+
+
+def write(connection: Any) -> None:
+    connection.execute("CREATE TABLE IF NOT EXISTS t (x)")
+    connection.execute("INSERT INTO t VALUES (1)")
+
+
+class SyncTests(TestCase):
+    """A writer on a disk whose syncs fail."""
+
+    @override
+    def setUp(self) -> None:
+        folder = Path(self.mktemp())
+        folder.mkdir()
+        self.worker = ThreadedDisk(reactor).open(folder / "x.db", read_only=False)
+        self.addCleanup(self.worker.close)
+        self.errors: list[int] = []
+        sync = os.fsync
+
+        def fsync(descriptor: int) -> None:
+            if self.errors:
+                raise OSError(self.errors.pop(), "the disk is broken")
+            sync(descriptor)
+
+        self.patch(os, "fsync", fsync)
+
+    async def test_behind_an_error(self) -> None:
+        """Of an error it is said whether a sync has failed, since SQLite does not."""
+        await self.worker.run(write)
+        with self.assertRaises(sqlite.OperationalError):
+            await self.worker.run(fail)
+
+        self.errors.append(errno.EIO)
+
+        with self.assertRaisesRegex(SyncFailed, "the disk is broken"):
+            await self.worker.run(fail)
+
+    async def test_behind_a_checkpoint(self) -> None:
+        """What a checkpoint keeps to itself is found out some transactions later."""
+        self.errors.append(errno.EIO)
+
+        with self.assertRaises(SyncFailed):
+            for _ in range(TRANSACTIONS_UNCHECKED_MAX):
+                await self.worker.run(write)

@@ -1,0 +1,91 @@
+"""What the operating system is asked for."""
+
+from __future__ import annotations
+
+import socket
+from typing import Any
+
+from twisted.internet import reactor
+from twisted.internet.defer import Deferred
+from twisted.internet.error import ConnectionRefusedError as NothingListensError
+from twisted.internet.protocol import Factory, Protocol
+from twisted.trial.unittest import TestCase
+from typing_extensions import override
+
+from cartnet.base.limits import (
+    KEEP_ALIVE_IDLE_SECONDS,
+    KEEP_ALIVE_INTERVAL_SECONDS,
+    KEEP_ALIVE_PROBES_MAX,
+    UNACKNOWLEDGED_SECONDS_MAX,
+)
+from cartnet.replication.rpc.resolver import Names
+from cartnet.server.system_environment import SocketNetwork
+from tests.system.clusters import free_ports
+
+
+class Greeted(Protocol):
+    """Knows its other end's connection once it is made."""
+
+    def __init__(self, made: Deferred[Any]) -> None:
+        self._made = made
+
+    @override
+    def connectionMade(self) -> None:
+        self._made.callback(self.transport)
+
+
+class SocketNetworkTests(TestCase):
+    """Connections over loopback."""
+
+    async def connected(self) -> tuple[socket.socket, socket.socket]:
+        """Connect; return the sockets of who has dialled and of who has listened."""
+        network = SocketNetwork(reactor)
+        (number,) = free_ports(1)
+        address = f"127.0.0.1:{number}"
+        accepted: Deferred[Any] = Deferred()
+        listening = Factory.forProtocol(lambda: Greeted(accepted))
+        port = await network.server(address).listen(listening)
+        self.addCleanup(port.stopListening)
+        client = await network.client(address).connect(Factory.forProtocol(Protocol))
+        self.addCleanup(client.transport.abortConnection)
+        there = await accepted
+        self.addCleanup(there.abortConnection)
+        return client.transport.getHandle(), there.getHandle()
+
+    async def test_a_dead_host_ends_a_connection(self) -> None:
+        """Where the system can, what stays unacknowledged ends the connection."""
+        client, _ = await self.connected()
+
+        option = getattr(socket, "TCP_USER_TIMEOUT", None)
+        if option is not None:
+            milliseconds = client.getsockopt(socket.IPPROTO_TCP, option)
+            self.assertEqual(milliseconds, 1000 * UNACKNOWLEDGED_SECONDS_MAX)
+
+    async def test_a_dead_host_is_probed_for(self) -> None:
+        """At both ends keep-alive has a pace that tells a dead host soon."""
+        idle = "TCP_KEEPIDLE" if hasattr(socket, "TCP_KEEPIDLE") else "TCP_KEEPALIVE"
+
+        for end in await self.connected():
+            pace = [
+                end.getsockopt(socket.IPPROTO_TCP, getattr(socket, option))
+                for option in (idle, "TCP_KEEPINTVL", "TCP_KEEPCNT")
+            ]
+            expected = [KEEP_ALIVE_IDLE_SECONDS, KEEP_ALIVE_INTERVAL_SECONDS]
+            self.assertEqual(pace, [*expected, KEEP_ALIVE_PROBES_MAX])
+
+    async def test_a_host_with_several_addresses(self) -> None:
+        """A replica is found at whichever address it listens on; where it does at none,
+        the host has refused."""
+        (number,) = free_ports(1)
+        names = Names(reactor, lambda host: ("127.0.0.1", "::1"))
+        network = SocketNetwork(reactor, {"shop": "::1"}, names)
+        address = f"shop:{number}"
+
+        with self.assertRaises(NothingListensError):
+            await network.client(address).connect(Factory.forProtocol(Protocol))
+        port = await network.server(address).listen(Factory.forProtocol(Protocol))
+        self.addCleanup(port.stopListening)
+        client = await network.client(address).connect(Factory.forProtocol(Protocol))
+
+        self.addCleanup(client.transport.abortConnection)
+        self.assertEqual(client.transport.getPeer().host, "::1")

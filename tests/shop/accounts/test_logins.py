@@ -1,0 +1,96 @@
+"""Passwords of shoppers, as they are proved, changed and hashed anew."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from argon2 import PasswordHasher
+
+from cartnet.base import versions
+from cartnet.base.limits import LOGIN_FAILURES_FREE
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.passwords import Argon2Hasher, is_weak
+from cartnet.shop.machines.commands import CreateAccount
+from tests.shop.api.test_shard_handlers import ADA, LEADER, ShardTestCase
+
+NEW = "another password"
+
+
+class OwnPasswordTests(ShardTestCase):
+    """An account's user sets another one."""
+
+    def change(self, session: str, password: str = ADA["password"]) -> str:
+        """Return what comes of it."""
+        change = {"password": password, "new_password": NEW}
+        if password != ADA["password"]:
+            return self.refused("change_password", change, session=session).code
+        return str(self.ok("change_password", change, session=session)["user"])
+
+    def test_changed(self) -> None:
+        """Whoever has a session alone cannot; who knows the password can, and is the
+        only one who stays logged in."""
+        here, there = self.login(), self.ok("login", ADA)["session"]
+        self.assertEqual(self.change(here, "wrong password"), "forbidden")
+
+        self.assertEqual(self.change(here), "ada")
+
+        self.assertEqual(self.ok("whoami", session=here)["user"], "ada")
+        self.assertEqual(self.refused("whoami", session=there).code, "unauthenticated")
+        self.assertEqual(self.refused("login", ADA).code, "unauthenticated")
+        self.ok("login", {**ADA, "password": NEW})
+
+    def test_guessing_is_slowed_down(self) -> None:
+        """A stolen session tries passwords no faster than a login does."""
+        session = self.login()
+        codes = [
+            self.change(session, "wrong password")
+            for _ in range(LOGIN_FAILURES_FREE + 1)
+        ]
+
+        self.assertEqual(codes, ["forbidden"] * LOGIN_FAILURES_FREE + ["rate_limited"])
+
+
+class RenewedHashTests(ShardTestCase):
+    """Nobody but a login has the password to make a better hash of."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        # What the double does is no argon2.
+        double: Any = self.shop.hasher
+        double.hash, double.verify = Argon2Hasher().hash, Argon2Hasher().verify
+        hasher = PasswordHasher(time_cost=1, memory_cost=8, parallelism=1)
+        self.weak = hasher.hash(ADA["password"])
+        made = CreateAccount("ada", self.weak, None)
+        self.successResultOf(self.shop.shard.members[LEADER].propose(made))
+
+    def kept(self) -> str:
+        account = self.shop.shard.query(lambda tables: accounts.find(tables, "ada"))
+        assert account is not None
+        return account.password_hash
+
+    def test_login(self) -> None:
+        """A login makes a better one, once, and ends no other session."""
+        self.shop.shard.version = versions.HANDLED
+        before = self.ok("login", ADA)["session"]
+        self.assertEqual(self.kept(), self.weak)
+        self.shop.shard.version = versions.NEWEST
+
+        after = self.ok("login", ADA)["session"]
+
+        renewed = self.kept()
+        self.assertFalse(is_weak(renewed))
+        for session in (before, after):
+            self.assertEqual(self.ok("whoami", session=session)["user"], "ada")
+        self.ok("login", ADA)
+        self.assertEqual(self.kept(), renewed)
+
+    def test_two_at_once(self) -> None:
+        """Of two logins that both make one, neither is told that it is wrong."""
+        self.shop.shard.holds = True
+        logins = [self.shop.send(LEADER, "login", ADA) for _ in range(2)]
+        self.shop.shard.commit()
+        self.shop.shard.commit()
+
+        for login in logins:
+            session = self.successResultOf(login)["session"]
+            self.assertEqual(self.ok("whoami", session=session)["user"], "ada")

@@ -1,0 +1,58 @@
+"""One table says who may ask for what, and the balancers and consoles keep to it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from cartnet.base.errors import Refused
+from cartnet.shop.accounts.staff_rules import RIGHTS
+from cartnet.shop.api.definitions import CALLS
+from tests.shop.orders.test_routes import MarketCase
+
+ITEM = {"item": "A"}
+ORDER = {"order": "s1-1"}
+ARGUMENTS: dict[str, dict[str, Any]] = {
+    "create_reset": {"user": "nobody"},
+    "mark_order": {**ORDER, "delivery": "packed"},
+    "confirm_payment": {**ORDER, "amount": 1, "reference": "r"},
+    "confirm_refund": ORDER,
+    "put_item": {**ITEM, "name": "A", "price": 1, "stock": 1},
+    "change_item": {**ITEM, "price": 1},
+    "remove_item": ITEM,
+    "update_inventory": {**ITEM, "quantity_change": 1},
+    "stage_items": {"batch": "b", "part": 0, "items": [{**ITEM, "price": 1}]},
+    "import_items": {"batch": "b", "parts": 1},
+    "put_staff": {"user": "ann", "rights": []},
+    "create_token": {"name": "x", "rights": ["orders"]},
+    "remove_token": {"name": "x"},
+    "resume_receiver": {"name": "x"},
+}
+
+
+class RightsTests(MarketCase):
+    """Each of the staff's calls, with each right."""
+
+    def code(self, call: str, session: str | None) -> str:
+        try:
+            self.market.ask(call, session, **ARGUMENTS.get(call, {}))
+        except Refused as refused:
+            return refused.code
+        return "ok"
+
+    def test_every_call(self) -> None:
+        """A right opens its own calls, and no other's; none opens the operator's."""
+        tokens = {
+            right: self.market.ask(
+                "create_token", self.operator, name=right, rights=[right]
+            )["token"]
+            for right in RIGHTS
+        }
+        asked = [each for each in CALLS.values() if each.asker in ("staff", "operator")]
+        self.assertGreater(len(asked), 20)
+        for call in asked:
+            self.assertEqual(self.code(call.name, None), "unauthenticated", call.name)
+            self.assertEqual(self.code(call.name, self.ann), "forbidden", call.name)
+            for right, token in tokens.items():
+                may = call.asker == "staff" and call.right == right
+                code = self.code(call.name, token)
+                self.assertEqual(code != "forbidden", may, (call.name, right))

@@ -1,0 +1,155 @@
+"""Who may do what: the operator, and programs with tokens."""
+
+from __future__ import annotations
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import STAFF_MAX, TOKENS_MAX
+from cartnet.shop.accounts import staff_rules
+from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.machines import inventory as shop
+from cartnet.shop.machines.commands import EndSessions, OpenSession, SetPassword
+from cartnet.shop.machines.inventory_commands import (
+    CreateToken,
+    PutItem,
+    PutStaff,
+    RemoveToken,
+)
+from cartnet.shop.machines.results import (
+    Answer,
+    InventoryChanged,
+    Refusal,
+    Staff,
+    StaffMember,
+    Tokens,
+)
+from tests.shop.feeding import inventory
+
+DAY = 24 * 3_600
+
+
+class TokenTests(SynchronousTestCase):
+    """Programs' tokens."""
+
+    def setUp(self) -> None:
+        self.group = inventory()
+        self.operator = self.group.log_in_operator()
+
+    def create(self, name: str, *rights: str, token: str | None = None) -> Answer:
+        return self.group.do(
+            CreateToken(self.operator, None, name, rights, 2, token or f"hash-{name}")
+        )
+
+    def put(self, session: str, key: str | None = None) -> Answer:
+        return self.group.do(PutItem(session, key, "D", "Dates", 5, 7))
+
+    def code(self, answer: Answer) -> str:
+        assert isinstance(answer, Refusal), answer
+        return answer.code
+
+    def test_rights(self) -> None:
+        """A token is good for what it has the right for, and for nothing else."""
+        self.create("prices", "catalogue")
+        self.create("parcels", "orders")
+
+        self.assertIsInstance(self.put("hash-prices"), InventoryChanged)
+        self.assertEqual(self.code(self.put("hash-parcels")), "forbidden")
+        self.assertEqual(self.code(self.put("hash-other")), "unauthenticated")
+        another = CreateToken("hash-prices", None, "x", ("orders",), 2, "hash-x")
+        self.assertEqual(self.code(self.group.do(another)), "forbidden")
+
+    def test_keys_of_its_own(self) -> None:
+        """Two programs may use the same key, and neither gets the other's answer."""
+        self.create("a", "catalogue")
+        self.create("b", "catalogue")
+        self.put("hash-a", "k")
+
+        answer = self.group.do(PutItem("hash-b", "k", "E", "Eggs", 5, 7))
+
+        self.assertIsInstance(answer, InventoryChanged)
+        self.assertIsNotNone(self.group.read(lambda tables: shop.find(tables, "E")))
+
+    def test_end(self) -> None:
+        """It ends after its days, or when it is removed; then its name is free."""
+        self.create("a", "orders")
+        self.create("b", "orders")
+        self.assertEqual(self.code(self.create("a", "orders", token="new")), "conflict")
+        self.group.do(RemoveToken(self.operator, None, "a"))
+        self.assertIsNone(self.found("hash-a"))
+        self.assertIsNotNone(self.found("hash-b"))
+        self.assertIsInstance(self.create("a", "orders", token="new"), Tokens)
+
+        self.group.time += 2 * DAY
+
+        self.assertIsNone(self.found("hash-b"))
+        gone = RemoveToken(self.operator, None, "c")
+        self.assertEqual(self.code(self.group.do(gone)), "not_found")
+
+    def test_made_again(self) -> None:
+        """The same token again is the one that there is: an answer was lost."""
+        first = self.create("a", "orders")
+
+        self.assertEqual(self.create("a", "orders"), first)
+
+    def test_bound(self) -> None:
+        """There is a bound, and those that have ended do not count."""
+        for number in range(TOKENS_MAX):
+            self.create(f"t{number}", "orders")
+        self.assertEqual(self.code(self.create("more", "orders")), "too_large")
+        self.group.time += 2 * DAY
+
+        self.operator = self.group.log_in_operator()
+        self.assertIsInstance(self.create("more", "orders"), Tokens)
+
+    def found(self, session: str) -> staff_rules.Staff | None:
+        time = self.group.time
+        return self.group.read(lambda tables: staff_rules.find(tables, session, time))
+
+
+class StaffTests(SynchronousTestCase):
+    """Shoppers with rights."""
+
+    def setUp(self) -> None:
+        self.group = inventory()
+        self.operator = self.group.log_in_operator()
+
+    def put(self, user: str, *rights: str, created_at: int = 7) -> Answer:
+        return self.group.do(PutStaff(self.operator, None, user, rights, created_at))
+
+    def rights(self, user: str, created_at: int) -> tuple[str, ...]:
+        return self.group.read(lambda t: staff_rules.rights_of(t, user, created_at))
+
+    def test_rights(self) -> None:
+        """They are one account's, and no later one's of its name."""
+        self.put("ann", "orders")
+        members = self.put("ann", "orders", "customers")
+
+        self.assertEqual(members, Staff((StaffMember("ann", ("orders", "customers")),)))
+        self.assertEqual(self.rights("ann", 7), ("orders", "customers"))
+        self.assertEqual(self.rights("ann", 8), ())
+        self.assertEqual(self.put("ann"), Staff(()))
+        self.assertEqual(self.rights("ann", 7), ())
+
+    def test_bound(self) -> None:
+        """There is an end to how many; whoever is staff can still get other rights."""
+        for number in range(STAFF_MAX):
+            self.put(f"u{number}", "orders")
+
+        self.assertEqual(self.put("one more", "orders"), staff_rules.STAFF_TOO_MANY)
+        self.assertIsInstance(self.put("u0", "payments"), Staff)
+
+    def test_the_operators_account(self) -> None:
+        """A new password ends the operator's other sessions; so does an end to all."""
+        self.group.do(OpenSession("operator", "hash-of-operator", "another"))
+        change = SetPassword(
+            "operator", "new", was="hash-of-operator", session=self.operator
+        )
+        self.group.do(change)
+        asked = [
+            self.group.do(PutItem(each, None, "D", "Dates", 5, 7))
+            for each in (self.operator, "another")
+        ]
+        self.assertIsInstance(asked[0], InventoryChanged)
+        self.assertEqual(asked[1], UNAUTHENTICATED)
+        self.group.do(EndSessions("operator"))
+        self.assertEqual(self.put("ann", "orders"), UNAUTHENTICATED)

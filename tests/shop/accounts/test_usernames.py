@@ -1,0 +1,95 @@
+# ruff: noqa: RUF001 (letters that look alike are what this is about)
+"""What a username may be, and which ones look alike."""
+
+from __future__ import annotations
+
+import unicodedata
+
+from hypothesis import example, given
+from hypothesis import strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import USERNAME_CHARACTERS_MAX
+from cartnet.shop.accounts.usernames import (
+    canonical_username,
+    home_name,
+    is_plain,
+    skeleton,
+)
+
+LETTERS = st.characters(categories=["L", "M", "N", "P"])
+NAMES = st.text(max_size=70) | st.text(LETTERS, min_size=1, max_size=9)
+
+
+class UsernameTests(SynchronousTestCase):
+    """One way to write a name, whatever was typed."""
+
+    def test_same_names(self) -> None:
+        """Width, case, ligatures, signs and other scripts' digits fold together."""
+        for text, folded in [
+            ("Ann", "ann"), ("\uff21\uff2e\uff2e", "ann"), ("\u017fam", "sam"),
+            ("ﬁn", "fin"), ("K", "k"), ("Straße", "strasse"), ("a.b_c-9", "a.b_c-9"),
+            ("²", "2"), ("Zoe\u0308.Mu\u0308ller", "zoë.müller"), ("ИМЯ", "имя"),
+            ("İbrahim", "ibrahim"), ("ΝΙΚΟΣ", "νικοσ"), ("ada\u0661", "ada1"),
+            ("Ada+Shop@Example.COM", "ada+shop@example.com"),
+        ]:  # fmt: skip
+            self.assertEqual(canonical_username(text), folded)
+
+    def test_people_have_names(self) -> None:
+        """Names of many scripts are names as they are, and so are addresses."""
+        for name in [
+            "имя", "山田太郎", "やまだ-タロー", "佐々木", "김철수", "नरेंद्र", "สมชาย",
+            "محمد", "דוד", "իմ.անուն", "ışık", "имя@example.com",
+        ]:  # fmt: skip
+            self.assertEqual(canonical_username(name), name)
+
+    def test_what_is_no_username(self) -> None:
+        """Two scripts in one word, what nobody sees, guests' names, spaces, lengths."""
+        for text in [
+            "", "a b", "\u0430nn", "a\n", "a" * 65, "ß" * 33, "\ufdfa", "a/b", "~abc",
+            "a\u200db", "\u3164", "\u115f", "x\u0301", "a\u00adb", "\u17b5", "☃", "a,b",
+            "ab@еx.com", "\U0001e900",
+        ]:  # fmt: skip
+            self.assertRaises(ValueError, canonical_username, text)
+
+    @given(NAMES)
+    @example("\u0345")
+    def test_folding_is_final(self, text: str) -> None:
+        """A name that was folded is its own folding; so is what it looks like."""
+        try:
+            folded = canonical_username(text)
+        except ValueError:
+            return
+        self.assertEqual(canonical_username(folded), folded)
+        self.assertTrue(1 <= len(folded) <= USERNAME_CHARACTERS_MAX)
+        self.assertEqual(skeleton(skeleton(folded)), skeleton(folded))
+        if folded.isascii():
+            self.assertEqual(skeleton(folded), folded)
+
+    @given(NAMES)
+    def test_the_same_in_all_pythons(self, text: str) -> None:
+        """Nothing in a name is newer than what all releases of Python know: processes
+        with others would fold it otherwise."""
+        try:
+            folded = canonical_username(text)
+        except ValueError:
+            return
+        old = unicodedata.ucd_3_2_0
+        self.assertNotIn("Cn", {old.category(each) for each in folded})
+        self.assertEqual(old.normalize("NFKC", folded), folded)
+
+    def test_look_alikes(self) -> None:
+        """Names of other scripts that look the same have one skeleton; an accent is
+        seen."""
+        for name, other in [("сора", "copa"), ("οσο", "ooo"), ("оё", "oë")]:
+            self.assertEqual(skeleton(name), skeleton(other))
+            self.assertEqual(home_name(name), home_name(other))
+        self.assertNotEqual(skeleton("zoë"), skeleton("zoe"))
+
+    def test_directory_has_no_addresses(self) -> None:
+        """What an old release took has its home as before; others leave a hash."""
+        self.assertEqual(home_name("ada.l"), "ada.l")
+        self.assertTrue(is_plain("ada.l"))
+        for name in ("ada@example.com", "zoë"):
+            self.assertRegex(home_name(name), r"\A#[0-9a-f]{64}\Z")
+            self.assertFalse(is_plain(name))

@@ -1,0 +1,105 @@
+"""What the audit log has of calls."""
+
+from __future__ import annotations
+
+from twisted.internet.defer import fail, succeed
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import AUDIT_OTHERS_PER_MINUTE_MAX
+from cartnet.shop.api.audit import NOT_SHOWN
+from tests.shop.api.groups_fixture import From
+from tests.shop.market import PASSWORD, Market
+
+
+class AuditTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.market = Market()
+        self.market.caller = From(trusted=False, address="192.0.2.7")
+        self.addCleanup(self.market.stop)
+
+    def test_who_did_what(self) -> None:
+        """Operator, programs and customers have their names; shopping has no line."""
+        market = self.market
+        ada = market.log_in("s1", "ada")
+        market.order(ada)
+        made = market.ask(
+            "create_token", market.operator, name="till", rights=["catalogue"]
+        )
+        market.ask("change_item", made["token"], item="A", price=7)
+        self.assertRaises(Refused, market.ask, "remove_item", ada, item="A")
+        market.ask("logout", ada)
+
+        self.assertEqual(
+            [(act.who, act.what, act.outcome) for act in market.acts],
+            [
+                ("operator", "create_token", "ok"),
+                ("till", "change_item", "ok"),
+                ("ada", "remove_item", "forbidden"),
+                ("ada", "logout", "ok"),
+            ],
+        )
+        self.assertEqual({act.address for act in market.acts}, {"192.0.2.7"})
+        self.assertEqual(market.acts[1].args, {"item": "A", "price": 7})
+
+    def test_no_secrets(self) -> None:
+        """Not even a password that was typed for a name."""
+        market = self.market
+        session = market.ask("login", username="operator", password=PASSWORD)["session"]
+        market.ask(
+            "change_password", session, password=PASSWORD, new_password="hunter22"
+        )
+        self.assertRaises(
+            Refused, market.ask, "login", username="hunter22", password=PASSWORD
+        )
+
+        login, change, wrong = market.acts
+        self.assertEqual((login.who, login.session), ("operator", change.session))
+        self.assertEqual(wrong.args, {"username": NOT_SHOWN, "password": NOT_SHOWN})
+        for secret in ("hunter22", PASSWORD, session[3:11]):
+            self.assertNotIn(secret, repr(market.acts))
+
+    def test_flood(self) -> None:
+        """Strangers get few lines, staff all; how many are missing is said."""
+        market = self.market
+        for _ in range(AUDIT_OTHERS_PER_MINUTE_MAX + 5):
+            self.assertRaises(Refused, market.ask, "remove_item", item="A")
+        market.ask("remove_item", market.operator, item="A")
+
+        *refused, done = market.acts
+        self.assertEqual(len(refused), AUDIT_OTHERS_PER_MINUTE_MAX)
+        self.assertEqual((done.who, done.left_out), ("operator", 5))
+
+    def test_flood_of_timeouts(self) -> None:
+        """A customer is no staff just because nobody could tell in time."""
+        market = self.market
+        ada, bob = market.log_in("s1", "ada"), market.log_in("s1", "bob")
+        till = market.ask(
+            "create_token", market.operator, name="t", rights=["catalogue"]
+        )
+        staff = (market.operator, till["token"], bob)
+        market.clients["lb"].call = lambda *_, **__: succeed(b'{"shard":"s1"}')
+        market.ask("put_staff", market.operator, user="bob", rights=["catalogue"])
+        for session in staff:
+            market.ask("change_item", session, item="A", price=7)
+        market.clients["it"].call = lambda *_, **__: fail(Refused("timeout", "late"))
+        for session in (*[ada] * (AUDIT_OTHERS_PER_MINUTE_MAX + 5), *staff):
+            self.assertRaises(Refused, market.ask, "remove_item", session, item="A")
+
+        self.assertEqual(
+            [(act.who, act.outcome, act.left_out) for act in market.acts[-3:]],
+            [("operator", "timeout", 5), ("t", "timeout", 0), ("bob", "timeout", 0)],
+        )
+
+    def test_flood_of_cancellations(self) -> None:
+        """Cancelling an order again succeeds, as often as its customer likes."""
+        market = self.market
+        ada = market.log_in("s1", "ada")
+        order = market.order(ada)["id"]
+        market.ask("cancel_order", market.operator, order=order)
+        for _ in range(AUDIT_OTHERS_PER_MINUTE_MAX + 5):
+            market.ask("cancel_order", ada, order=order)
+        market.ask("cancel_order", market.operator, order=market.order(ada)["id"])
+
+        last = market.acts[-1]
+        self.assertEqual((last.who, last.left_out), ("operator", 5))

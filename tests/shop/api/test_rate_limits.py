@@ -1,0 +1,60 @@
+"""Limits by address, account and call."""
+
+from __future__ import annotations
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.errors import Refused
+from cartnet.config.sections import ConfigurationError, Section
+from cartnet.config.shop import Shop, shop_of
+from cartnet.shop.api.rate_limits import unknown_calls
+from tests.shop.api.groups_fixture import From
+from tests.shop.market import Market
+
+
+def shop(**keys: str) -> Shop:
+    return shop_of(Section("cartnet.ini", "shop", keys))
+
+
+class RateTests(SynchronousTestCase):
+    def open(self, **keys: str) -> None:
+        self.market = Market(shop(**keys))
+        self.addCleanup(self.market.stop)
+
+    def admitted(self, call: str, address: str, session: str | None = None) -> int:
+        """How many of ten are."""
+        self.market.caller = From(trusted=False, address=address)
+        for count in range(10):
+            try:
+                self.market.ask(call, session)
+            except Refused as refused:
+                self.assertEqual(refused.code, "rate_limited")
+                self.assertIn(refused.details["retry_after"], range(55, 61))
+                return count
+        return 10
+
+    def test_address(self) -> None:
+        """Each has its own, for a call and for all; refusals use nothing up."""
+        self.open(address_limit="all=5 get_shop=2")
+        self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
+        self.assertEqual(self.admitted("get_inventory", "192.0.2.1"), 3)
+        self.assertEqual(self.admitted("get_inventory", "192.0.2.2"), 5)
+        self.assertEqual(self.admitted("get_shop", "127.0.0.1"), 10)
+        self.market.run(61)
+        self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
+
+    def test_account(self) -> None:
+        """Another address does not help; a session's first call tells whose it is."""
+        self.open(account_limit="whoami=3")
+        ada, bob = self.market.log_in("s1", "ada"), self.market.log_in("s1", "bob")
+        self.assertEqual(self.admitted("whoami", "192.0.2.1", ada), 1 + 3)
+        self.assertEqual(self.admitted("whoami", "192.0.2.2", ada), 0)
+        self.assertEqual(self.admitted("whoami", "192.0.2.1", bob), 1 + 3)
+        self.assertEqual(self.admitted("whoami", "192.0.2.1", self.market.operator), 10)
+
+    def test_wrong_settings(self) -> None:
+        """No mistake leaves a shop without its limit unnoticed."""
+        for text in ("600", "all=0", "all=99999", "all=1 all=2", "all = 1"):
+            self.assertRaises(ConfigurationError, shop, address_limit=text)
+        limited = shop(account_limit="all=9 checkout=1 chekout=1 take=1")
+        self.assertEqual(unknown_calls(limited), ["chekout", "take"])

@@ -1,0 +1,133 @@
+"""Files as people, spreadsheets and shops save them."""
+
+from __future__ import annotations
+
+import csv
+import io
+import zipfile
+from collections.abc import Sequence
+from decimal import Decimal
+from html import escape
+
+from cartnet.shop.catalogue.spreadsheets.reader import Reading, Wishes, read
+from cartnet.shop.machines.inventory_commands import StagedItem
+
+Cells = Sequence[Sequence[str | Decimal]]
+
+_MAIN = "application/vnd.openxmlformats-officedocument.spreadsheetml"
+_OFFICE = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+_PACKAGE = "http://schemas.openxmlformats.org/package/2006"
+_SHEET = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
+_ODF = "urn:oasis:names:tc:opendocument:xmlns"
+
+
+def items(data: bytes | str, wishes: Wishes | None = None) -> list[StagedItem]:
+    """Read a file in which nothing is wrong."""
+    found = reading(data, wishes)
+    assert not found.errors.count, found.errors.first
+    return list(found.items.values())
+
+
+def reading(
+    data: bytes | str, wishes: Wishes | None = None, decimals: int = 2
+) -> Reading:
+    content = data.encode() if isinstance(data, str) else data
+    return read(content, wishes or Wishes(), decimals)
+
+
+def table(rows: Cells, separator: str = ",") -> str:
+    text = io.StringIO()
+    csv.writer(text, delimiter=separator).writerows(rows)
+    return text.getvalue()
+
+
+def excel(rows: Cells, *, above: int = 0, sheets: int = 1, more: str = "") -> bytes:
+    """A workbook; its last sheet has the rows, below some empty ones, and ``more``."""
+    lines = []
+    for number, row in enumerate(rows, above + 1):
+        cells = "".join(
+            f'<c r="{chr(65 + at)}{number}"><v>{cell}</v></c>'
+            if isinstance(cell, Decimal)
+            else f'<c r="{chr(65 + at)}{number}" t="inlineStr">'
+            f"<is><t>{escape(cell)}</t></is></c>"
+            for at, cell in enumerate(row)
+        )
+        lines.append(f'<row r="{number}">{cells}</row>')
+    lines.append(more)
+    note = '<row r="1"><c r="A1" t="inlineStr"><is><t>Notes</t></is></c></row>'
+    numbers = range(1, sheets + 1)
+    parts = {
+        "[Content_Types].xml": f'<Types xmlns="{_PACKAGE}/content-types">'
+        '<Default Extension="rels"'
+        ' ContentType="application/vnd.openxmlformats-package.relationships+xml"/>'
+        f'<Override PartName="/xl/workbook.xml" ContentType="{_MAIN}.sheet.main+xml"/>'
+        + "".join(
+            f'<Override PartName="/xl/worksheets/sheet{n}.xml"'
+            f' ContentType="{_MAIN}.worksheet+xml"/>'
+            for n in numbers
+        )
+        + "</Types>",
+        "_rels/.rels": f'<Relationships xmlns="{_PACKAGE}/relationships">'
+        f'<Relationship Id="r1" Type="{_OFFICE}/officeDocument"'
+        ' Target="xl/workbook.xml"/></Relationships>',
+        "xl/workbook.xml": f'<workbook xmlns="{_SHEET}" xmlns:r="{_OFFICE}"><sheets>'
+        + "".join(f'<sheet name="S{n}" sheetId="{n}" r:id="r{n}"/>' for n in numbers)
+        + "</sheets></workbook>",
+        "xl/_rels/workbook.xml.rels": "<Relationships"
+        f' xmlns="{_PACKAGE}/relationships">'
+        + "".join(
+            f'<Relationship Id="r{n}" Type="{_OFFICE}/worksheet"'
+            f' Target="worksheets/sheet{n}.xml"/>'
+            for n in numbers
+        )
+        + "</Relationships>",
+    }
+    for n in numbers:
+        content = "".join(lines) if n == sheets else note
+        parts[f"xl/worksheets/sheet{n}.xml"] = (
+            f'<worksheet xmlns="{_SHEET}"><sheetData>{content}</sheetData></worksheet>'
+        )
+    return _zipped(parts)
+
+
+def libreoffice(rows: Cells, *, more: str = "") -> bytes:
+    """The same as LibreOffice saves it."""
+    lines = "".join(
+        "<table:table-row>"
+        + "".join(
+            f'<table:table-cell office:value-type="float" office:value="{cell}"/>'
+            if isinstance(cell, Decimal)
+            else '<table:table-cell office:value-type="string">'
+            f"<text:p>{escape(cell)}</text:p></table:table-cell>"
+            for cell in row
+        )
+        + "</table:table-row>"
+        for row in rows
+    )
+    names = "".join(
+        f' xmlns:{name}="{_ODF}:{name}:1.0"'
+        for name in ("office", "table", "text", "manifest")
+    )
+    kind = "application/vnd.oasis.opendocument.spreadsheet"
+    return _zipped(
+        {
+            "mimetype": kind,
+            "META-INF/manifest.xml": f"<manifest:manifest{names}>"
+            '<manifest:file-entry manifest:full-path="/"'
+            f' manifest:media-type="{kind}"/>'
+            "</manifest:manifest>",
+            "content.xml": f"<office:document-content{names}><office:body>"
+            f'<office:spreadsheet><table:table table:name="S1">{lines}{more}'
+            "</table:table></office:spreadsheet></office:body></office:document-content>",
+        }
+    )
+
+
+def _zipped(parts: dict[str, str]) -> bytes:
+    data = io.BytesIO()
+    with zipfile.ZipFile(data, "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, part in parts.items():
+            archive.writestr(
+                name, f'<?xml version="1.0"?>{part}' if "<" in part else part
+            )
+    return data.getvalue()

@@ -1,0 +1,299 @@
+"""Price lists and workbooks: whatever has written them, the same items come of them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from decimal import Decimal
+from pathlib import Path
+
+from hypothesis import given
+from hypothesis import strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import (
+    CATALOGUE_ITEMS_MAX,
+    IMPORT_ERRORS_SHOWN_MAX,
+    IMPORT_FILE_BYTES_MAX,
+)
+from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.shop.catalogue.spreadsheets.headers import columns_of
+from cartnet.shop.catalogue.spreadsheets.reader import Wishes, read
+from cartnet.shop.machines.inventory_commands import StagedItem
+from tests.shop.catalogue.spreadsheets.files import (
+    excel,
+    items,
+    libreoffice,
+    reading,
+    table,
+)
+
+CLEAN = [
+    StagedItem("k-1", "Becher Größe M", 859, 120),
+    StagedItem("CH 1042/b", "Théière, émail", 127_900, 4),
+    StagedItem("007", "Oak chair", 18_000),
+]
+ENCODINGS = {
+    "utf-8": "UTF-8",
+    "utf-8-sig": "UTF-8",
+    "utf-16": "UTF-16",
+    "utf-16-le": "UTF-16",
+    "utf-16-be": "UTF-16",
+    "cp1252": "Windows-1252",
+    "mac_roman": "Macintosh",
+    "cp850": "MS-DOS",
+}
+TITLES = ("id,name,price,stock", "Artikelnummer,Bezeichnung,Preis,Bestand")
+
+
+def said(found: list[StagedItem]) -> list[tuple[object, ...]]:
+    return [(item.item, item.name, item.price, item.stock) for item in found]
+
+
+class ReadingTests(SynchronousTestCase):
+    """What a file says, and what is wrong with it."""
+
+    def refusal(self, data: bytes | str, wishes: Wishes | None = None) -> str:
+        with self.assertRaises(Unreadable) as raised:
+            reading(data, wishes)
+        return str(raised.exception)
+
+    @given(
+        st.sampled_from(sorted(ENCODINGS)),
+        st.sampled_from(",;\t|"),
+        st.sampled_from([",", "."]),
+        st.sampled_from([[], [["Preisliste Frühling"], []], [["", ""], ["sep"]]]),
+        st.sampled_from(TITLES),
+        st.sampled_from([str, str.upper, str.title]),
+        st.sampled_from(["\r\n", "\n", "\r"]),
+        st.booleans(),
+    )
+    def test_variants(
+        self,
+        encoding: str,
+        separator: str,
+        decimal: str,
+        above: list[list[str]],
+        titles: str,
+        case: Callable[[str], str],
+        end: str,
+        trailing: bool,
+    ) -> None:
+        """Encoding, separators, titles and letter case change nothing."""
+        thousands = "." if decimal == "," else ","
+        rows = [
+            *above,
+            [case(title) for title in titles.split(",")],
+            ["k-1", "Becher Größe M", f"8{decimal}59", "120"],
+            [],
+            ["CH 1042/b", "Théière, émail", f"1{thousands}279{decimal}00", "4"],
+            ["'007", " Oak chair ", f"180{decimal}00", ""],
+        ]
+        rows = [[*row, ""] if trailing and row else row for row in rows]
+        text = table(rows, separator).replace("\r\n", end)
+
+        found = reading(text.encode(encoding))
+
+        self.assertEqual(found.errors.first, [])
+        self.assertEqual(said(list(found.items.values())), said(CLEAN))
+        self.assertEqual(found.table.encoding, ENCODINGS[encoding])
+
+    def test_code_pages(self) -> None:
+        """Other languages' code pages are told apart by what stands in them."""
+        for encoding, name in (
+            ("cp1250", "Příšerně žluťoučký kůň"),
+            ("cp1251", "Большая кружка с крышкой"),
+            ("cp1254", "Çay bardağı, şık"),
+            ("cp932", "マグカップ、青い"),
+        ):
+            text = "id;name;price\n" + "".join(f"{n};{name} {n};5\n" for n in range(9))
+            found = items(text.encode(encoding))
+            self.assertEqual(found[3].name, f"{name} 3", encoding)
+
+    def test_workbooks(self) -> None:
+        """A workbook's numbers are numbers: no separator is looked for in them."""
+        rows = [
+            ["Artikelnummer", "Name", "Preis", "Bestand"],
+            [Decimal(1042), "Mug", Decimal("1.279"), Decimal(3)],
+            ["007", "Lamp", Decimal("8.5899999999999999"), Decimal(0)],
+        ]
+        for data in (excel(rows), excel(rows, above=3, sheets=2), libreoffice(rows)):
+            self.assertEqual(
+                said(items(data)),
+                [("1042", "Mug", 128, 3), ("007", "Lamp", 859, 0)],
+            )
+        wrong = reading(excel([rows[0], ["x", "Mug", "cheap", "1"]], above=3))
+        self.assertEqual(wrong.errors.first[0].row, 5)
+
+    def test_columns_by_hand(self) -> None:
+        """A column is what the owner says, and an empty one is left out."""
+        text = "Nr,Ware,VK neu,stock,id\n1,Mug,8.59,5,x\n"
+        wishes = Wishes(columns_of("name=Ware, price=VK neu,id=nr,stock="))
+
+        found = reading(text, wishes)
+
+        self.assertEqual(said(list(found.items.values())), [("1", "Mug", 859, None)])
+        self.assertEqual(found.head.left_out, ("stock", "id"))
+        for wrong, said_of_it in (
+            ("name=Wares", '"Wares"; there are'),
+            ("x=y", "name="),
+        ):
+            with self.assertRaisesRegex(Unreadable, said_of_it):
+                reading(text, Wishes(columns_of(wrong)))
+
+    def test_prices(self) -> None:
+        """Whole numbers named price are cents, but the owner is told what that means;
+        any separator makes a column money."""
+
+        def prices(
+            *column: str, title: str = "price", **wishes: object
+        ) -> list[object]:
+            rows = [[f"i{number}", "N", price] for number, price in enumerate(column)]
+            text = table([["id", "name", title], *rows])
+            self.found = reading(text, Wishes(**wishes))
+            self.assertEqual(self.found.errors.first, [])
+            return [item.price for item in self.found.items.values()]
+
+        self.assertEqual(prices("180", "50", "900"), [180, 50, 900])
+        (notice,) = self.found.notices
+        self.assertEqual(notice.options, {"prices": "whole"})
+        self.assertEqual(
+            notice.text,
+            "i0 will cost 1.80, and i2, the dearest, 9.00."
+            " Should it be 180.00 and 900.00?",
+        )
+        self.assertEqual(prices("180", prices="whole"), [18_000])
+        self.assertEqual(self.found.notices, [])
+        self.assertEqual(prices("180", "49.90"), [18_000, 4_990])
+        self.assertEqual(self.found.notices, [])
+        self.assertEqual(prices("1,279", "5"), [127_900, 500])
+        self.assertEqual(prices("180", title="Preis"), [18_000])
+        self.assertEqual(self.found.notices[0].options, {"prices": "cents"})
+        self.assertEqual(prices("180", title="Variant Price"), [18_000])
+        self.assertEqual(prices("9.333", "41.322314"), [933_300, 4_132])
+        self.assertIn('"41.322314"', self.found.notices[0].text)
+
+    def test_every_wrong_cell_is_named(self) -> None:
+        """All that is wrong is said at once, by row and column, as it is written."""
+        found = reading(
+            "id,Name,price,stock\n"
+            "A,Apples,cheap,5\n"
+            f"B,{'ü' * 101},1,1\n"
+            "C,Cherries,1,1.5\n"
+            "D,Dates,1,1,1\n"
+            "E,Figs,1,1\n"
+            "E,Eggs,1,1\n"
+            "F,\x1b[31mred,1,1\n"
+            "8,9E+12,Grapes,1,1\n"
+            "G,Grapes,-1,1\n"
+            "H,Ham,900000.01,1\n"
+        )
+
+        errors = [(each.row, each.column, each.reason) for each in found.errors.first]
+        for row in (5, 9):
+            (wrong,) = (each for each in errors if each[0] == row)
+            self.assertIn("separator within a cell needs quotation marks", wrong[2])
+            errors.remove(wrong)
+        self.assertEqual(
+            errors,
+            [
+                (2, "price", '"cheap" is no number'),
+                (
+                    3,
+                    "Name",
+                    "it must be 1 to 100 characters without control characters, not"
+                    f' "{"ü" * 60}..."',
+                ),
+                (4, "stock", '"1.5" is no whole number'),
+                (7, "id", "E is in row 6, too"),
+                (
+                    8,
+                    "Name",
+                    "it must be 1 to 100 characters without control characters, not"
+                    ' "\\u001b[31mred"',
+                ),
+                (10, "price", '"-1" is below zero'),
+                (11, "price", '"900000.01" is more than 900000.00'),
+            ],
+        )
+
+    def test_rows_left_out(self) -> None:
+        """What is no item is left out, and named."""
+        found = reading(
+            "id,name,price,stock\nLamps,,,\nA,Desk Lamp,5,1\nid,name,price,stock\n"
+            "Total,,5,1\n"
+        )
+
+        self.assertEqual([each.row for each in found.left_out.first], [2, 4, 5])
+        self.assertEqual(list(found.items), [3])
+        many = reading("id,name,price\nA,B,1\n" + "x\n" * 50)
+        self.assertEqual(many.left_out.count, 50)
+        self.assertEqual(len(many.left_out.first), IMPORT_ERRORS_SHOWN_MAX)
+
+    def test_no_catalogue(self) -> None:
+        """What is no catalogue is refused in a sentence that says why."""
+        for data, why in (
+            ("", "empty"),
+            ("\0" * 512, "empty"),
+            ("mug,Mug\n", "expected the columns id,name,price,stock.* not mug,Mug;"),
+            ("id,name,price\n", "no items below"),
+            ('id,name,price\nA,"B,1\nC,D,2\n', "row 2: a quotation mark"),
+            ('id,name,price\nA,"B" C,1\n', "row 2: a quotation mark"),
+            ("<html><table>", "web page"),
+            (b"PK\x03\x04 no zip", "damaged workbook"),
+            (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + b"\0" * 600, "no workbook"),
+            (b"x" * (IMPORT_FILE_BYTES_MAX + 1), "at most 16 MiB"),
+        ):
+            self.assertRegex(self.refusal(data), why)
+
+    def test_stray_cell(self) -> None:
+        """What stands far from a workbook's table would take the memory of all between;
+        what is only coloured takes none."""
+        rows = [["id", "name", "price"], ["A", "B", Decimal(1)]]
+        far = '<row r="1000000"><c r="XFD1000000" s="1"{}</row>'
+
+        self.assertEqual(len(items(excel(rows, more=far.format("/>")))), 1)
+        refused = self.refusal(excel(rows, more=far.format("><v>1</v></c>")))
+        self.assertIn("reaches over 1000000 rows and 16384 columns", refused)
+
+    def test_many(self) -> None:
+        """A full catalogue is read; of a larger one no more than that."""
+        names = ("สบู่ก้อนกลิ่นมะลิสูตรอ่อนโยน", "Большая кружка с крышкой", "陶瓷馬克杯 藍色")
+        rows = [f"i{n},{names[n % 3]} {n},{n}.50,5" for n in range(CATALOGUE_ITEMS_MAX)]
+        text = "\n".join(["id,name,price,stock", *rows])
+        self.assertEqual(len(items(text)), CATALOGUE_ITEMS_MAX)
+        self.assertIn("at most 4000 items", self.refusal(f"{text}\nx,y,1.00,1\n"))
+
+
+def is_read_or_refused(data: bytes) -> bool:
+    """Any other exception is a bug."""
+    try:
+        return bool(read(data, Wishes(), 2).head.places)
+    except Unreadable as refused:
+        return bool(str(refused))
+
+
+@given(
+    st.binary(max_size=400), st.sampled_from([b"", b"id,name,price\n", b"PK\x03\x04"])
+)
+def test_garbage(data: bytes, head: bytes) -> None:
+    """Whatever a file holds, it is read or refused."""
+    assert is_read_or_refused(head + data)
+
+
+@given(st.data())
+def test_damaged(data: st.DataObject) -> None:
+    """So is one that was cut off or altered on its way."""
+    rows = [["id", "name", "price"], ["A", "Größe", Decimal(1)]]
+    text = table([[str(cell) for cell in row] for row in rows])
+    whole = data.draw(st.sampled_from([excel(rows), libreoffice(rows), text.encode()]))
+    at = data.draw(st.integers(0, len(whole) - 1))
+    altered = data.draw(st.binary(max_size=3))
+    assert is_read_or_refused(whole[:at])
+    assert is_read_or_refused(whole[:at] + altered + whole[at + 1 :])
+
+
+def test_examples() -> None:
+    """The catalogue that comes with cartnet is read as it always was."""
+    path = Path(__file__).parents[4] / "examples" / "catalogue.csv"
+    found = items(path.read_bytes())
+    assert said(found)[:1] == [("mug-stoneware", "Stoneware Mug", 859, 120)]

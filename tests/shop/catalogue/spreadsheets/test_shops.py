@@ -1,0 +1,187 @@
+"""Files as shops have them, each with what is right: price lists, and what other shops'
+software exports."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cartnet.shop.catalogue.spreadsheets.import_plan import plan
+from cartnet.shop.catalogue.spreadsheets.reader import Reading
+from cartnet.shop.catalogue.spreadsheets.writer import rows_of
+from cartnet.shop.machines.inventory_commands import StagedItem as Item
+from cartnet.shop.machines.results import DescribedItem
+from tests.shop.catalogue.spreadsheets.files import reading
+
+EXPORTS = Path(__file__).with_name("exports")
+
+MUG = Item("mug", "Mug", 859, 120)
+THAI = "สบู่ก้อนกลิ่นมะลิสูตรอ่อนโยน สำหรับผิวแพ้ง่าย ขนาดครอบครัว 3 ก้อน"
+
+PRICE_LISTS = {
+    "whole prices are cents": (
+        "id,name,price,stock\nshirt,Linen Shirt,50,10\ncoat,Wool Coat,180,4\n",
+        [Item("shirt", "Linen Shirt", 50, 10), Item("coat", "Wool Coat", 180, 4)],
+    ),
+    "one price with a separator makes all of them money": (
+        "id,name,price,stock\nshirt,Linen Shirt,49.90,10\ncoat,Wool Coat,180,4\n",
+        [Item("shirt", "Linen Shirt", 4990, 10), Item("coat", "Wool Coat", 18000, 4)],
+    ),
+    "no stock": (
+        "id,name,price,stock\nwrap,Gift Wrapping,300,\n",
+        [Item("wrap", "Gift Wrapping", 300)],
+    ),
+    "prices alone": ("id,price\nlamp,4700\n", [Item("lamp", price=4700)]),
+    "columns in another order": (
+        "name,id,stock,price,shelf\nMug,mug,120,859,7\n",
+        [MUG],
+    ),
+    "a spreadsheet in most of Europe": (
+        "id;name;price;stock\r\nmug;Mug;8,59;120\r\n",
+        [MUG],
+    ),
+    "a title": ("Spring list,,,\n,,,\nid,name,price,stock\nmug,Mug,859,120\n", [MUG]),
+    "trailing commas": ("id,name,price,stock,\nmug,Mug,859,120,\n", [MUG]),
+    "article numbers as on labels": (
+        "id,name,price,stock\nCH 1042,Oak Chair,8900,4\nCH/1043,Ash Chair,9900,4\n",
+        [Item("CH 1042", "Oak Chair", 8900, 4), Item("CH/1043", "Ash Chair", 9900, 4)],
+    ),
+    "a long name in Thai": (
+        f"id,name,price,stock\nsoap,{THAI},4900,30\n",
+        [Item("soap", THAI, 4900, 30)],
+    ),
+    "rupiah": (
+        "id,name,price,stock\nbatik,Kain Batik,50000000,12\n",
+        [Item("batik", "Kain Batik", 50_000_000, 12)],
+    ),
+    "whole numbers as programs write them": (
+        "id,name,price,stock\n1042.0,Oak Chair,89.99,4.0\n1043.0,Ash Chair,9.9E+1,\n",
+        None,
+    ),
+    "numbers of which nothing is lost": (
+        "id,name,price,stock\n1042.0,Oak Chair,8.999E+01,4.0\n7.0,Ash,99.00,1.20E+02\n",
+        [Item("1042", "Oak Chair", 8999, 4), Item("7", "Ash", 9900, 120)],
+    ),
+    "versions are no whole numbers": (
+        "id,name,price\n5.0,Drill,1.00\n5.5,Drill,2.00\n",
+        [Item("5.0", "Drill", 100), Item("5.5", "Drill", 200)],
+    ),
+}
+
+
+@pytest.mark.parametrize("case", PRICE_LISTS)
+def test_price_lists(case: str) -> None:
+    """Each is read as its owner means it; None: it is refused with the cause."""
+    text, expected = PRICE_LISTS[case]
+    found = reading(text)
+    if expected is None:
+        assert "shortened by a spreadsheet" in found.errors.first[0].reason
+        return
+    assert (found.errors.first, list(found.items.values())) == ([], expected)
+
+
+def exported(name: str) -> Reading:
+    found = reading((EXPORTS / f"{name}.csv").read_bytes())
+    assert not found.errors.count, found.errors.first
+    return found
+
+
+def test_shopify() -> None:
+    """Variants have a price and a stock of their own, and share a page."""
+    found = exported("shopify")
+
+    small, medium, card = found.items.values()
+    text = "Cool in summer.\n\n- 100 % linen\n- Made in Porto"
+    picture = "https://pictures.example/white.jpg"
+    shared = {"description": text, "category": "Shirts", "group": "Linen Shirt"}
+    name, option = "Linen Shirt - S / White", "S / White"
+    assert small == Item(
+        "LS-S-W", name, 4990, 4, picture=picture, hidden=False, option=option, **shared
+    )
+    assert (medium.item, medium.price, medium.stock) == ("LS-M-W", 18000, 0)
+    assert medium.picture == "https://pictures.example/shirt.jpg"
+    assert (medium.group, medium.option) == ("Linen Shirt", "M / White")
+    assert card == Item("gift-card", "Gift Card", 2500, category="cards", hidden=True)
+    assert found.head.source == "Shopify"
+    assert [each.row for each in found.left_out.first] == [4]
+    assert "Vendor" in found.head.left_out
+
+
+def test_woocommerce() -> None:
+    """What only heads its variants is left out, and gives them what they lack. An
+    address that browsers do not show is kept, and said to be one."""
+    found = exported("woocommerce")
+
+    small, large, pot = found.items.values()
+    shared = {"description": "Fresh", "category": "Tea", "group": "Green Tea"}
+    picture = "https://pictures.example/tea.jpg"
+    name = "Green Tea - 100 g"
+    assert small == Item(
+        "41", name, 700, 12, picture=picture, hidden=False, option="100 g", **shared
+    )
+    assert (large.item, large.price, large.stock) == ("tea-500", 2450, 0)
+    assert large.picture == "https://pictures.example/bag.jpg"
+    assert (pot.item, pot.price, pot.stock, pot.hidden) == ("43", 120_000, None, True)
+    assert pot.description == "Holds 1 l.\nHand wash"
+    assert pot.picture == "http://pictures.example/pot.jpg"
+    assert [each.row for each in found.left_out.first] == [3]
+    assert any("http:// addresses" in each.text for each in found.notices)
+
+
+def test_prestashop() -> None:
+    """Prices without tax are said to be such."""
+    found = exported("prestashop")
+
+    desk, floor = found.items.values()
+    assert (desk.item, desk.name, desk.price, desk.stock) == (
+        "70458844",
+        "Desk Lamp",
+        4900,
+        800,
+    )
+    assert (desk.category, desk.picture) == (
+        "Lamps",
+        "https://pictures.example/lamp.jpg",
+    )
+    assert (floor.price, floor.hidden) == (6605, True)
+    assert "prices without tax" in found.notices[0].text
+
+
+def test_odoo() -> None:
+    """Where the article number is empty Odoo's own stands for it."""
+    chair, assembly = exported("odoo").items.values()
+    assert chair == Item("CH 1042/b", "Oak Chair", 8999)
+    assert assembly == Item(
+        "product_template_2", "Assembly", 249_900, description="At your home"
+    )
+
+
+@pytest.mark.parametrize("path", sorted(EXPORTS.iterdir()), ids=lambda path: path.stem)
+def test_there_and_back(path: Path) -> None:
+    """A catalogue that came from elsewhere comes out as a file that changes nothing."""
+    planned = plan(exported(path.stem), [], None, 2)
+    known = [
+        DescribedItem(
+            item.item,
+            *(getattr(item, name) for name in ("name", "price", "stock")),
+            item.category,
+            item.picture,
+            bool(item.hidden),
+            item.tax,
+            item.group,
+            item.option,
+            description=item.description,
+        )
+        for item in planned.items
+    ]
+    for separator, decimal in ((",", "."), (";", ",")):
+        again = plan(reading(rows_of(known, 2, separator, decimal)), known, None, 2)
+        assert (len(again.items), again.outcomes) == (len(known), [])
+
+
+def test_only_what_differs() -> None:
+    """What is sold while a price list comes in stays sold."""
+    known = [DescribedItem("mug", "Mug", 500, 10)]
+    planned = plan(reading("id,name,price,stock\nmug,Mug,6.00,10\n"), known, None, 2)
+    assert planned.items == [Item("mug", price=600)]

@@ -1,0 +1,164 @@
+"""A catalogue that comes in parts counts as a whole, once, or not at all."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from hypothesis import given
+from hypothesis import strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base import versions
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ENTRIES_LOST_MAX, STAGED_ITEMS_MAX
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.machines.inventory_commands import (
+    ImportItems,
+    PutItem,
+    StagedItem,
+    StageItems,
+    Take,
+    TakeLine,
+)
+from cartnet.shop.machines.results import DescribedItem, Imported, Refusal
+from tests import examples
+from tests.shop.feeding import Group
+from tests.shop.feeding import inventory as inventory_group
+
+IDS = st.sampled_from("ABCDEF")
+TEXTS = st.none() | st.sampled_from(["", "x", "Zoë\nline"])
+ITEMS = st.builds(
+    StagedItem,
+    IDS,
+    st.sampled_from(["Cup", "Café"]),
+    st.integers(0, 3),
+    st.none() | st.integers(0, 3),
+    description=TEXTS,
+    category=TEXTS,
+    hidden=st.none() | st.booleans(),
+    tax=st.sampled_from([None, "", "2,6", "8.1"]),
+)
+
+
+class ImportingTests(SynchronousTestCase):
+    """A fresh inventory, which holds A, B and C."""
+
+    def setUp(self) -> None:
+        self.group = inventory_group()
+
+    def bring(self, *parts: list[StagedItem], batch: str = "b", **how: Any) -> Any:
+        for number, items in enumerate(parts):
+            self.group.do(StageItems(None, None, batch, number, tuple(items)))
+        return self.group.do(ImportItems(None, None, batch, len(parts), **how))
+
+    def described(self) -> list[DescribedItem]:
+        listed = self.group.read(lambda t: catalogue.listing(t, None, 1_000_000))
+        self.assertIsNone(listed.next)
+        return list(listed.items)
+
+    @given(st.lists(ITEMS, min_size=1, max_size=5, unique_by=lambda each: each.item))
+    @examples(60)
+    def test_like_one_by_one(self, items: list[StagedItem]) -> None:
+        """It comes to what the same items come to one after the other, and says so."""
+        self.setUp()
+        before = {each.id: each for each in self.described()}
+        checked = self.bring(items[:2], items[2:], check=True) if items[2:] else None
+        self.assertEqual({each.id: each for each in self.described()}, before)
+        done = self.bring(*filter(None, (items[:2], items[2:])))
+        whole = self.described()
+        self.setUp()
+        for each in items:
+            stock = before[each.item].stock if each.item in before else 0
+            given = {n: getattr(each, n) for n in ("description", "category", "tax")}
+            self.group.do(
+                PutItem(
+                    *(None, None, each.item, each.name or "", each.price or 0),
+                    stock if each.stock is None else each.stock,
+                    hidden=each.hidden,
+                    **given,
+                )
+            )
+
+        self.assertEqual(whole, self.described())
+        after = {each.id: each for each in whole}
+        added = after.keys() - before.keys()
+        changed = [each for each in before if before[each] != after[each]]
+        self.assertEqual((done.added, done.changed), (len(added), len(changed)))
+        self.assertEqual(done.added + done.changed + done.unchanged, len(items))
+        if checked is not None:
+            self.assertEqual(checked.added, done.added)
+
+    def test_once(self) -> None:
+        """Whoever asks again is told what came of it: what was sold stays sold."""
+        done = self.bring([StagedItem("A", stock=5)])
+        self.group.do(Take("s1", 1, (TakeLine("A", 3),), None, 0))
+        again = self.group.do(ImportItems(None, None, "b", 1))
+
+        self.assertEqual(again, done)
+        self.assertEqual(self.described()[0].stock, 2)
+
+    def test_not_at_all(self) -> None:
+        """What is wrong with one item keeps all others out."""
+        good = StagedItem("A", price=1)
+        before = self.described()
+        for code, parts in (
+            ("not_found", [[good], [StagedItem("new", price=1)]]),
+            ("conflict", [[good], [good]]),
+        ):
+            answer = self.bring(*parts, batch=code)
+            self.assertIsInstance(answer, Refusal)
+            self.assertEqual(answer.code, code)
+        self.group.do(StageItems(None, None, "half", 1, (good,)))
+        half = self.group.do(ImportItems(None, None, "half", 2))
+
+        self.assertEqual(half.code, "not_found")
+        self.assertEqual(self.described(), before)
+
+    def test_too_many(self) -> None:
+        """Room is counted against what the shop holds, before anything is changed."""
+        new = [StagedItem(f"i{n}", "x", 1, 1) for n in range(CATALOGUE_ITEMS_MAX - 2)]
+        parts = [
+            new[n : n + STAGED_ITEMS_MAX] for n in range(0, len(new), STAGED_ITEMS_MAX)
+        ]
+
+        refused = self.bring(*parts, batch="more")
+        self.assertEqual(refused.code, "too_large")
+        self.assertEqual(len(self.described()), 3)
+        replaced = self.bring(*parts, batch="instead", replace=True)
+        self.assertIsInstance(replaced, Imported)
+        self.assertEqual((replaced.added, replaced.removed), (len(new), 3))
+
+    def test_in_any_order(self) -> None:
+        """What fits in the end comes in, though on its way there is too much."""
+        picture = "https://" + "x" * 490
+        ids = [f"i{n:05}" for n in range(CATALOGUE_ITEMS_MAX)]
+        there = 0
+        for each in ids:
+            put = PutItem(None, None, each, "name", 1, 1, picture=picture)
+            if isinstance(self.group.do(put), Refusal):
+                break
+            there += 1
+        longer = [StagedItem(each, category="c" * 60) for each in ids[:9]]
+        shorter = [StagedItem(each, picture="") for each in ids[there - 2 : there]]
+
+        done = self.bring([*longer, *shorter])
+
+        self.assertIsInstance(done, Imported)
+        self.assertEqual(done.changed, 11)
+
+    def test_before_an_upgrade(self) -> None:
+        """Until a group speaks version 5 it refuses items as older replicas do."""
+        self.group = Group("inventory", version=versions.HANDLED)
+        for n in range(CATALOGUE_ITEMS_MAX - 3):
+            put = PutItem(None, None, f"i{n}", f"{n:095}", 1, 1)
+            self.assertNotIsInstance(self.group.do(put), Refusal)
+
+        refused: Any = self.group.do(PutItem(None, None, "more", "x", 1, 1))
+        self.assertEqual(refused.message, "The catalogue holds at most 4000 items.")
+
+    def test_behind_a_restore(self) -> None:
+        """Whoever knows the inventory of a lost time gets all of it."""
+        self.group.index += ENTRIES_LOST_MAX
+        self.group.do(PutItem(None, None, "A", "Apple", 1, 1))
+
+        lost = self.group.read(lambda tables: catalogue.changes(tables, 500))
+        self.assertTrue(lost.full)

@@ -1,0 +1,49 @@
+"""What a shard and the inventory tell each other comes to one story."""
+
+from __future__ import annotations
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.config.shop import Terms
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.checkout import messages
+from cartnet.shop.machines.commands import (
+    AddToCart,
+    BeginCheckout,
+    CancelOrder,
+    FinishReturn,
+    Taken,
+)
+from cartnet.shop.machines.results import CheckoutBegun, Order, ReturnBegun
+from cartnet.shop.orders import rules as orders
+from tests.shop.feeding import inventory, shard
+
+TERMS = Terms(payment_seconds=60, shipping=500, tax=800)
+
+
+class CheckoutTests(SynchronousTestCase):
+    def test_there_and_back(self) -> None:
+        """An order is taken on the shop's terms, and given back."""
+        stock, customers = inventory(), shard()
+        session = customers.log_in("ada")
+        customers.do(AddToCart(session, None, "A", 2))
+        begun = customers.do(BeginCheckout(session, None, None))
+        assert isinstance(begun, CheckoutBegun)
+
+        decision = stock.do(messages.taking("feed", begun, 0, TERMS))
+        assert isinstance(decision, Taken)
+        order = customers.do(messages.finishing(begun, decision, TERMS))
+        assert isinstance(order, Order)
+        self.assertEqual(
+            (order.status, order.total, order.shipping), ("unpaid", 700, 500)
+        )
+
+        returned = customers.do(CancelOrder(None, None, order.id, by="operator"))
+        assert isinstance(returned, ReturnBegun)
+        stock.do(messages.returning(returned))
+        customers.do(FinishReturn(order.id))
+        found = customers.read(lambda tables: orders.by_id(tables, order.id))
+        assert found is not None
+        self.assertEqual(found.status, "cancelled")
+        left = stock.read(catalogue.items).items[0]
+        self.assertEqual((left.id, left.stock), ("A", 100))

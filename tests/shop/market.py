@@ -1,0 +1,192 @@
+"""A balancer with two shards and an inventory, all in memory."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+from twisted.internet.task import Clock
+from twisted.logger import Logger
+
+from cartnet.base.logs.audit import Act
+from cartnet.config.shop import Shop
+from cartnet.postgres.gateway.local_client import LocalClient
+from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.replica.interfaces import Watching
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.passwords import Passwords
+from cartnet.shop.api.directory_handlers import DirectoryCalls
+from cartnet.shop.api.inventory_handlers import InventoryCalls
+from cartnet.shop.api.router import Router
+from cartnet.shop.api.shard_handlers import ShardCalls
+from cartnet.shop.catalogue.cache import Catalogue
+from tests.shop.api.groups_fixture import STRANGER, FirstPasswords
+from tests.shop.memory import (
+    FastHasher,
+    MemoryGroup,
+    counting_bytes,
+    memory_seams,
+    quiet,
+)
+
+PASSWORD = "operator's own"
+TIMEOUT = 3.0
+
+
+class Sink:
+    """Collects what a watch sends.
+
+    :ivar room: for so many more events.
+    """
+
+    def __init__(self, room: int = 1_000) -> None:
+        self.room = room
+        self.events: list[Any] = []
+        self.ended: Exception | None = None
+
+    @property
+    def writable(self) -> bool:
+        return self.room > 0
+
+    def send(self, event: bytes) -> None:
+        self.room -= 1
+        self.events.append(msgspec.json.decode(event))
+
+    def end(self, refused: Exception) -> None:
+        self.ended = refused
+
+
+class Market:
+    """One replica a group, which leads, and a router before them."""
+
+    def __init__(
+        self, shop: Shop | None = None, receivers: tuple[str, ...] = ()
+    ) -> None:
+        self.clock = Clock()
+        self.caller = STRANGER
+        self._events: list[Any] = []
+        self.broken: list[Any] = []
+        self.groups = {
+            name: MemoryGroup(
+                name, "inventory" if name == "it" else "shard", self.clock, 1
+            )
+            for name in ("s1", "s2", "it")
+        }
+        self.groups["lb"] = MemoryGroup("lb", "balancer", self.clock, 1)
+        self.seams = memory_seams(self.clock, counting_bytes())
+        passwords = Passwords(
+            FastHasher(), self.seams.in_thread, self.seams.token_bytes
+        )
+        common: tuple[Any, ...] = (TIMEOUT, quiet(), self.broken.append)
+        self.clients: dict[str, Any] = {}
+        inventory = InventoryCalls(
+            self.groups["it"].members["it0"],
+            self.seams,
+            passwords,
+            *common,
+            operator_password=PASSWORD,
+            first_password=FirstPasswords([]),
+            receivers=receivers,
+            shop=shop,
+        )
+        self.calls = {"it": inventory}
+        self._reach("it")
+        for name in ("s1", "s2"):
+            self.calls[name] = ShardCalls(  # type: ignore[assignment]
+                self.groups[name].members[f"{name}r0"],
+                self.seams,
+                self.clients["it"],
+                passwords,
+                *common,
+                shop or Shop(),
+            )
+            self._reach(name)
+        balancers = self.groups["lb"].group
+        directory = DirectoryCalls(
+            self.groups["lb"].members["lb0"], None, ("s1", "s2"), self.seams, *common
+        )
+        self.clients["lb"] = LocalClient(balancers, directory, self.clock)
+        self.groups["lb"].elect("lb0")
+        topology = Topology(
+            "test",
+            (balancers, *(self.groups[name].group for name in ("s1", "s2", "it"))),
+        )
+        self.catalogue = Catalogue(self.clients["it"])
+        self.router = Router(
+            topology,
+            self.clients,
+            self.catalogue,
+            self.seams,
+            TIMEOUT,
+            Logger(observer=self._events.append),
+            shop=shop,
+        )
+        self.catalogue.start()
+        self.run(1)
+        self.operator = self.log_in("it", "operator", PASSWORD)
+
+    @property
+    def acts(self) -> list[Act]:
+        """What the balancer has given the audit log."""
+        return [event["audit"] for event in self._events if "audit" in event]
+
+    def _reach(self, name: str) -> None:
+        group, calls = self.groups[name], self.calls[name]
+        self.clients[name] = LocalClient(group.group, calls, self.clock)
+        leader = group.group.names[0]
+        group.members[leader].calls.append(calls)
+        group.elect(leader)
+
+    def run(self, seconds: float) -> None:
+        """Let time pass."""
+        for _ in range(round(seconds / 0.05)):
+            self.clock.advance(0.05)
+
+    def log_in(self, group: str, username: str, password: str = "correct horse") -> str:
+        """Return a session of a group's; users get an account there."""
+        args = {"username": username, "password": password}
+        if group != "it":
+            self.wait(self.clients[group].call("create_account", args, resend=True))
+        answer = self.wait(self.clients[group].call("login", args, resend=True))
+        session: str = msgspec.json.decode(answer)["session"]
+        return session
+
+    def ask(self, call: str, session: str | None = None, **args: Any) -> Any:
+        """Ask the balancer, and let time pass until it answers.
+
+        :raises Refused: as it does.
+        """
+        key = args.pop("key", None)
+        request = Request(1, call, msgspec.Raw(msgspec.json.encode(args)), session, key)
+        answer = self.wait(self.router.call(request, self.caller))
+        if isinstance(answer, Watching):
+            return answer
+        return msgspec.json.decode(msgspec.json.encode(answer))
+
+    def order(self, session: str, item: str = "A", **args: Any) -> Any:
+        """Buy one of an item."""
+        self.ask("add_to_cart", session, item=item, quantity=1)
+        return self.ask("checkout", session, **args)
+
+    def stock(self, item: str = "A") -> int:
+        items = self.ask("get_inventory")["items"]
+        return {each["id"]: each["stock"] for each in items}[item]
+
+    def stop(self) -> None:
+        self.router.stop()
+        self.catalogue.stop()
+        for calls in self.calls.values():
+            calls.stop()
+        assert not self.broken, self.broken
+
+    def wait(self, asking: Any) -> Any:
+        """Let time pass until a Deferred has fired; return its result."""
+        results: list[Any] = []
+        asking.addBoth(results.append)
+        for _ in range(200):
+            if results:
+                break
+            self.clock.advance(0.05)
+        if hasattr(results[0], "raiseException"):
+            results[0].raiseException()
+        return results[0]

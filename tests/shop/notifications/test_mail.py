@@ -1,0 +1,132 @@
+"""What mails say."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.config.shop import Shop
+from cartnet.shop.machines.results import Change, Contact, Order, Paid, ShownLine
+from cartnet.shop.notifications.mail_texts import shown, to_owner, to_shopper
+from cartnet.shop.pricing.currencies import written
+
+SHOP = Shop("Ännies Laden", "https://shop.example", "Europe/Zurich")
+ORDER = Order(
+    "s1-3",
+    "placed",
+    (ShownLine("A", "Apple", 2, 150), ShownLine("B", "<b>=1+1", 1, 1_000)),
+    1_890,
+    1_700_000_000,
+    number=12,
+    user="ann",
+    contact=Contact("Ann\u202eevil", "ann@example.org", "Weg 5\n8000 Zürich"),
+    delivery="open",
+    changes=(),
+    shipping=590,
+    tax=142,
+)
+UNPAID = msgspec.structs.replace(ORDER, status="unpaid", pay_by=1_700_003_600)
+
+
+def changed(what: str, status: str = "placed", note: str | None = None) -> Order:
+    """Return the order with a change."""
+    change = Change(1_700_000_100, "operator", what, note)
+    return msgspec.structs.replace(ORDER, status=status, changes=(change,))
+
+
+class MessageTests(SynchronousTestCase):
+    """What people read."""
+
+    def text(self, order: Order) -> str | None:
+        message = to_shopper(SHOP, order)
+        return None if message is None else message.text
+
+    def test_placed(self) -> None:
+        """The customer reads what they ordered, for how much, and where to see it."""
+        self.assertEqual(
+            self.text(ORDER),
+            "Thank you for your order.\n\n"
+            "Order 12 of 2023-11-14 23:13 (Europe/Zurich)\n\n"
+            " 3.00  2 x Apple\n"
+            "10.00  1 x <b>=1+1\n"
+            " 5.90  Shipping\n"
+            "18.90  Total\n"
+            " 1.42  Tax in it\n\n"
+            "https://shop.example/#/orders/s1-3\n\n"
+            "Ännies Laden",
+        )
+
+    def test_when(self) -> None:
+        """Customers hear of what concerns them, the owner of each order that comes."""
+        events = {
+            "placed": ORDER,
+            "paid": changed("paid"),
+            "shipped": changed("shipped"),
+            "cancelled": changed("cancelled", "cancelled", "out of season"),
+            "unpaid": UNPAID,
+            "packed": changed("packed"),
+            "paid too late": changed("paid", "cancelled"),
+            "settled": changed("settled"),
+            "refunded": changed("refunded", "cancelled"),
+        }
+
+        told = [what for what, order in events.items() if to_shopper(SHOP, order)]
+        self.assertEqual(
+            told,
+            ["placed", "paid", "shipped", "cancelled", "paid too late", "refunded"],
+        )
+        told = [
+            what
+            for what, order in events.items()
+            if to_owner(SHOP, "owner@example.org", order)
+        ]
+        self.assertEqual(told, ["placed", "paid"])
+        self.assertIn("out of season", self.text(events["cancelled"]) or "")
+
+    def test_to_be_paid(self) -> None:
+        """Who has to pay by other means than on the page reads how, and until when."""
+        shop = replace(SHOP, payment_text="IBAN CH93 0076")
+        message = to_shopper(shop, UNPAID)
+
+        assert message is not None
+        self.assertIn("until 2023-11-15 00:13 (Europe/Zurich).\n", message.text)
+        self.assertIn(
+            'pay 18.90 with the reference "order 12": IBAN CH93', message.text
+        )
+
+    def test_cancelled(self) -> None:
+        """Who hears that an order is cancelled hears why, and of their money."""
+        paid = Paid("r1", 1_890, "due")
+        late = msgspec.structs.replace(changed("paid", "cancelled"), payment=paid)
+        back = msgspec.structs.replace(
+            changed("cancelled", "cancelled"), payment=paid, delivery="returned"
+        )
+        change = Change(1_700_000_100, None, "cancelled", None)
+        expired = msgspec.structs.replace(late, changes=(change,), payment=None)
+
+        for order in (late, back):
+            self.assertIn("The shop pays you 18.90 back.", self.text(order) or "")
+        self.assertTrue((self.text(expired) or "").startswith("It was not paid in"))
+        message = to_shopper(SHOP, back)
+        assert message is not None
+        self.assertIn("has come back", message.subject)
+
+    def test_without_an_address(self) -> None:
+        """Who has given no address is written nothing."""
+        self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))
+
+    def test_typed_text(self) -> None:
+        """What people type turns nothing around it."""
+        owner = to_owner(SHOP, "owner@example.org", ORDER)
+        assert owner is not None
+        self.assertIn("\u2068Ann\u202eevil\u2069\n", owner.text)
+        self.assertEqual(shown("Zoë"), "Zoë")
+        self.assertEqual(shown("\u05e9\nx"), "\u2068\u05e9\u2069\n\u2068x\u2069")
+
+    def test_amounts(self) -> None:
+        """Amounts are written in whole and hundredths."""
+        self.assertEqual(
+            [written(each, 2) for each in (5, 100, 12_345)], ["0.05", "1.00", "123.45"]
+        )

@@ -1,0 +1,357 @@
+"""Single mails are deferred, retried and given up while the others go out."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from twisted.internet.defer import Deferred, fail
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base import versions
+from cartnet.base.errors import Refused
+from cartnet.config.notifications import CUSTOMERS
+from cartnet.config.shop import Shop
+from cartnet.shop.machines.inventory_commands import KeepReceivers, NoteReceiver
+from cartnet.shop.machines.results import Order
+from cartnet.shop.notifications.delivery import Delivery
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mail import MailReceiver
+from cartnet.shop.notifications.mail_queue import (
+    CONNECTIONS_MAX,
+    FAILED_KEPT_SECONDS,
+    GIVE_UP_SECONDS,
+    PATIENCE_SECONDS,
+    RETRY_SECONDS_MAX,
+    RETRY_SECONDS_MIN,
+    UNRECORDED_SECONDS_MAX,
+)
+from cartnet.shop.notifications.mail_texts import Message, to_shopper
+from cartnet.shop.orders.feed import OrderFeed
+from cartnet.shop.orders.shard_ids import ShardIds
+from tests.shop.market import TIMEOUT, Market
+from tests.shop.memory import quiet
+
+ANN, BOB = "ann@example.org", "bob@example.org"
+GREYLISTED = MailRejected("greylisted", permanent=False)
+UNKNOWN = MailRejected("unknown", permanent=True)
+
+
+class ScriptedMailer:
+    """Accepts every message, except as ``outcomes`` says for its address.
+
+    An outcome is an error, or a Deferred that the attempt waits for.
+    """
+
+    def __init__(self) -> None:
+        self.outcomes: dict[str, Exception | Deferred[None]] = {}
+        self.tried: list[str] = []
+        self.sent: list[Message] = []
+
+    async def send(self, message: Message, message_id: str) -> None:
+        self.tried.append(message.to)
+        outcome = self.outcomes.get(message.to)
+        if isinstance(outcome, Exception):
+            raise outcome
+        if outcome is not None:
+            await outcome
+        self.sent.append(message)
+
+
+class MailQueueTests(SynchronousTestCase):
+    """The mail to customers, with the real inventory and shards in memory."""
+
+    def setUp(self) -> None:
+        self.market = Market()
+        self.addCleanup(self.market.stop)
+        self.session = self.market.log_in("s1", "ann")
+        self.mailer: Any = ScriptedMailer()
+        self.unwritable: str | None = None
+        self.delivery = self.lead()
+        self.market.run(1)
+
+    def lead(self) -> Delivery:
+        market = self.market
+        ids = ShardIds({name: market.clients[name] for name in ("s1", "s2")})
+        orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
+        self.addCleanup(orders.stop)
+        delivery = Delivery(
+            MailReceiver(CUSTOMERS, self.write, self.mailer),
+            market.groups["it"].members["it0"],
+            orders,
+            market.seams,
+            TIMEOUT,
+            quiet(),
+            market.broken.append,
+            self.given_up,
+        )
+        self.addCleanup(delivery.stop)
+        return delivery
+
+    async def given_up(self, receiver: str, why: str) -> None:
+        self.market.broken.append(why)
+
+    def write(self, order: Order) -> Message | None:
+        message = to_shopper(Shop(), order)
+        if message is not None and message.to == self.unwritable:
+            raise AttributeError(message.to)
+        return message
+
+    def ask(self, call: str, **args: Any) -> Any:
+        return self.market.ask(call, self.market.operator, **args)
+
+    def order(self, address: str) -> str:
+        order = self.market.order(self.session, contact={"email": address})
+        self.market.run(1)
+        return str(order["id"])
+
+    def jump(self, seconds: float) -> None:
+        self.market.clock.advance(seconds)
+        self.market.run(5)
+
+    def sent(self) -> list[str]:
+        return [message.to for message in self.mailer.sent]
+
+    def undelivered(self, **args: Any) -> list[Any]:
+        return list(self.ask("list_undelivered_mail", **args)["mails"])
+
+    def state(self, *names: str) -> tuple[Any, ...]:
+        [receiver] = self.ask("list_receivers")["receivers"]
+        return tuple(receiver[name] for name in names)
+
+    def test_deferred(self) -> None:
+        """A deferred mail is shown, delays no other, and is sent once later."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        deferred, other = self.order(ANN), self.order(BOB)
+
+        self.assertEqual(self.sent(), [BOB])
+        self.assertEqual(self.undelivered(order=other), [])
+        [mail] = self.undelivered(order=deferred)
+        self.assertEqual((mail["event"], mail["why"]), ("placed", "greylisted"))
+        self.assertEqual(mail["retry_at"] - mail["first_tried_at"], RETRY_SECONDS_MIN)
+        self.assertEqual(
+            self.state("blocked", "deferred", "why"), (False, 1, "greylisted")
+        )
+        self.assertNotIn(b"example", b"".join(self.market.groups["it"].entries))
+
+        self.mailer.outcomes.clear()
+        self.jump(RETRY_SECONDS_MIN)
+        self.jump(RETRY_SECONDS_MAX)
+
+        self.assertEqual(self.sent(), [BOB, ANN])
+        self.assertEqual(self.state("deferred", "failing_since"), (0, None))
+
+    def test_new_leader(self) -> None:
+        """The next leader sends a deferred mail, and one that was cut off."""
+        self.mailer.outcomes = {ANN: GREYLISTED, BOB: Deferred()}
+        self.order(ANN)
+        self.order(BOB)
+        self.jump(PATIENCE_SECONDS)
+
+        self.delivery.stop()
+        self.mailer.outcomes.clear()
+        self.jump(RETRY_SECONDS_MIN)
+        self.assertEqual((self.sent(), len(self.undelivered())), ([], 2))
+        self.lead()
+        self.market.run(5)
+
+        self.assertEqual((self.sent(), self.undelivered()), ([ANN, BOB], []))
+
+    def test_stopped_during_a_retry(self) -> None:
+        """A leader that steps down aborts its retry and records nothing for it."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.mailer.outcomes[ANN] = attempt = Deferred[None]()
+        self.jump(RETRY_SECONDS_MIN)
+
+        self.delivery.stop()
+        self.jump(RETRY_SECONDS_MAX)
+
+        self.assertTrue(attempt.called)
+        self.assertEqual(self.mailer.tried, [ANN, ANN])
+        self.assertEqual(self.state("deferred"), (1,))
+
+    def test_failed(self) -> None:
+        """A mail that has failed is not retried, and is forgotten after 30 days."""
+        self.mailer.outcomes[ANN] = UNKNOWN
+        self.order(ANN)
+        self.jump(GIVE_UP_SECONDS)
+        self.assertEqual([mail["retry_at"] for mail in self.undelivered()], [None])
+        self.assertEqual(self.state("deferred", "failed"), (0, 1))
+
+        self.jump(FAILED_KEPT_SECONDS)
+
+        self.market.operator = self.market.log_in("it", "operator", "operator's own")
+        self.assertEqual((self.mailer.tried, self.undelivered()), ([ANN], []))
+
+    def test_given_up(self) -> None:
+        """A mail that is still deferred after five days has failed."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.jump(GIVE_UP_SECONDS - 2 * RETRY_SECONDS_MAX)
+        self.assertEqual(self.state("deferred", "failed"), (1, 0))
+        self.jump(2 * RETRY_SECONDS_MAX)
+        self.assertEqual(self.state("deferred", "failed"), (0, 1))
+
+    def test_retried_by_staff(self) -> None:
+        """Staff can have the mails of one order tried again, or all of them."""
+        self.mailer.outcomes = {ANN: UNKNOWN, BOB: GREYLISTED}
+        first = self.order(ANN)
+        self.order(BOB)
+        self.mailer.outcomes.clear()
+
+        self.ask("retry_mail", order=first)
+        self.market.run(3)
+        self.assertEqual(self.sent(), [ANN])
+        self.ask("retry_mail")
+        self.market.run(3)
+        self.assertEqual((self.sent(), self.undelivered()), ([ANN, BOB], []))
+
+    def test_unwritable(self) -> None:
+        """A mail whose writing raises has failed, and the next one is sent."""
+        self.unwritable = ANN
+        self.order(ANN)
+        self.order(BOB)
+
+        self.assertEqual(self.sent(), [BOB])
+        [mail] = self.undelivered()
+        self.assertEqual(mail["why"], "the mail cannot be made (AttributeError)")
+
+    def test_slow(self) -> None:
+        """A slow attempt continues in the background, and is not repeated."""
+        self.mailer.outcomes[ANN] = attempt = Deferred[None]()
+        self.order(ANN)
+        self.order(BOB)
+        self.jump(PATIENCE_SECONDS)
+        self.jump(500)
+        self.assertEqual((self.sent(), self.state("deferred")), ([BOB], (1,)))
+
+        attempt.callback(None)
+        self.market.run(5)
+
+        self.assertEqual((self.mailer.tried, self.undelivered()), ([ANN, BOB], []))
+
+    def test_connections(self) -> None:
+        """A server that hangs gets a limited number of connections."""
+        for number in range(CONNECTIONS_MAX + 1):
+            self.mailer.outcomes[f"{number}@example.org"] = Deferred()
+            self.order(f"{number}@example.org")
+            self.jump(PATIENCE_SECONDS)
+        self.assertEqual(len(self.mailer.tried), CONNECTIONS_MAX)
+
+        self.mailer.outcomes["0@example.org"].callback(None)
+
+        self.assertEqual(len(self.mailer.tried), CONNECTIONS_MAX + 1)
+
+    def test_mails_of_one_order_keep_their_order(self) -> None:
+        """A later mail about an order waits for the deferred one."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        order = self.order(ANN)
+        self.mailer.outcomes.clear()
+        self.ask("mark_order", order=order, delivery="packed")
+        self.ask("mark_order", order=order, delivery="shipped")
+        self.market.run(10)
+        events = [mail["event"] for mail in self.undelivered()]
+        self.assertEqual((self.sent(), events), ([], ["shipped", "placed"]))
+
+        self.jump(RETRY_SECONDS_MIN)
+
+        subjects = [message.subject for message in self.mailer.sent]
+        self.assertEqual(["on its way" in each for each in subjects], [False, True])
+
+    def test_server_away(self) -> None:
+        """While the server accepts nothing, mails wait in the feed."""
+        self.mailer.outcomes = dict.fromkeys((ANN, BOB), Undelivered("refused"))
+        self.order(ANN)
+        self.order(BOB)
+        self.assertEqual(self.state("waiting", "blocked", "why"), (2, True, "refused"))
+
+        self.mailer.outcomes.clear()
+        self.market.run(10)
+
+        self.assertEqual((self.sent(), self.state("why")), ([ANN, BOB], (None,)))
+
+    def test_account_deleted(self) -> None:
+        """A deferred mail is not sent once the customer's account is deleted."""
+        self.mailer.outcomes[ANN] = UNKNOWN
+        order = self.order(ANN)
+        self.ask("mark_order", order=order, delivery="shipped")
+        self.market.run(1)
+        self.market.ask("delete_account", self.session, password="correct horse")
+        self.mailer.outcomes.clear()
+
+        self.ask("retry_mail", order=order)
+        self.market.run(10)
+
+        self.assertEqual((self.sent(), self.undelivered()), ([], []))
+
+    def test_answer_lost(self) -> None:
+        """A record whose proposal times out does not make a second attempt."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.mailer.outcomes.clear()
+        self.market.groups["it"].answers_lost = 1
+        self.jump(RETRY_SECONDS_MIN)
+        self.market.run(10)
+        self.assertEqual((self.sent(), self.undelivered()), ([ANN], []))
+
+    def test_receiver_removed(self) -> None:
+        """The mails of a receiver that is no longer configured are forgotten."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.market.groups["it"].members["it0"].propose(KeepReceivers(()))
+        self.assertEqual(self.undelivered(), [])
+
+    def test_during_an_upgrade(self) -> None:
+        """Before version 7 no new command is logged, and a deferred mail is kept."""
+        inventory = self.market.groups["it"]
+        inventory.version = versions.V7 - 1
+        self.mailer.outcomes = {ANN: UNKNOWN, BOB: GREYLISTED}
+        self.order(ANN)
+        self.order(BOB)
+        self.assertEqual(self.state("waiting", "why"), (1, "greylisted"))
+        self.assertNotIn(b"_mail", b"".join(inventory.entries))
+
+        inventory.version = versions.V7
+        self.market.run(5)
+
+        self.assertEqual(self.state("waiting", "deferred"), (0, 1))
+
+    def test_an_upgrade_that_takes_long(self) -> None:
+        """One full mailbox does not stop everybody's mail meanwhile."""
+        self.market.groups["it"].version = versions.V7 - 1
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.order(BOB)
+        self.jump(UNRECORDED_SECONDS_MAX)
+        self.assertEqual(self.sent(), [BOB])
+
+    def test_retry_of_all_leaves_failed_mails(self) -> None:
+        self.mailer.outcomes[ANN] = UNKNOWN
+        self.order(ANN)
+        self.mailer.outcomes.clear()
+        self.ask("retry_mail")
+        self.market.run(3)
+        self.assertEqual(self.sent(), [])
+
+    def test_no_mail_expires_while_the_server_is_away(self) -> None:
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.mailer.outcomes[ANN] = Undelivered("no connection")
+        self.jump(GIVE_UP_SECONDS + RETRY_SECONDS_MAX)
+        self.mailer.outcomes.clear()
+        self.jump(RETRY_SECONDS_MAX)
+        self.assertEqual(self.sent(), [ANN])
+
+    def test_refused_note_doubles_no_mail(self) -> None:
+        store = self.market.groups["it"].members["it0"]
+        propose, refusals = store.propose, [Refused("overloaded", "not now")]
+
+        def refuse_once(command: Any) -> Any:
+            if isinstance(command, NoteReceiver) and refusals:
+                return fail(refusals.pop())
+            return propose(command)
+
+        self.patch(store, "propose", refuse_once)
+        self.order(ANN)
+        self.market.run(5)
+        self.assertEqual((self.sent(), refusals), ([ANN], []))

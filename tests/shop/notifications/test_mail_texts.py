@@ -1,0 +1,41 @@
+"""Order mails have the private link, the order's currency and no internal note."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from cartnet.config.shop import Shop
+from cartnet.shop.machines.results import Change, Contact, Order, ShownLine
+from cartnet.shop.notifications.mail_texts import to_owner, to_shopper
+
+SHOP = Shop(url="https://shop.example", currency="JPY", decimals=0)
+ORDER = Order(
+    "s1-3",
+    "placed",
+    (ShownLine("A", "Apple", 1, 7388),),
+    7388,
+    1_700_000_000,
+    contact=Contact(email="ann@example.org"),
+    currency="CHF",
+    decimals=2,
+    access_key="secret",
+)
+
+
+def test_private_link_is_for_the_customer():
+    link = "https://shop.example/#/orders/s1-3?key=secret"
+    assert link in to_shopper(SHOP, ORDER).text
+    assert "secret" not in to_owner(SHOP, "owner@example.org", ORDER).text
+
+
+def test_amounts_are_in_the_currency_of_the_order():
+    text = to_shopper(SHOP, ORDER).text
+    assert "CHF 73.88" in text
+    assert "JPY" not in text
+
+
+def test_shipping_mail_has_the_message_but_not_the_internal_note():
+    change = Change(1_700_000_100, "clerk", "shipped", "Enjoy it", "Rude on the phone")
+    text = to_shopper(SHOP, replace(ORDER, changes=(change,))).text
+    assert "Enjoy it" in text
+    assert "Rude" not in text

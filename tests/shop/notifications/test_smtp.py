@@ -1,0 +1,410 @@
+"""The mailer against aiosmtpd: addresses, replies, timeouts, TLS and authentication."""
+
+from __future__ import annotations
+
+import ssl
+from collections.abc import Callable
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from ipaddress import ip_address
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+from aiosmtpd.smtp import AuthResult
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from twisted.internet import reactor as global_reactor
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.protocol import Factory, Protocol
+from twisted.internet.ssl import Certificate, optionsForClientTLS
+from twisted.internet.task import Clock, deferLater
+from twisted.internet.tcp import Connection
+from twisted.logger import Logger, formatEvent
+from twisted.trial.unittest import TestCase
+from typing_extensions import override
+
+from cartnet.config.notifications import Mail
+from cartnet.config.shop import Shop
+from cartnet.shop.notifications import smtp
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mail import Mailer
+from cartnet.shop.notifications.mail_texts import Message
+from cartnet.shop.notifications.reset_mail import LinkMail
+from cartnet.shop.notifications.subscribers import warning
+from tests.shop.memory import counting_bytes, memory_seams, quiet
+from tests.shop.notifications.smtp_server import SmtpServer
+
+reactor: Any = global_reactor
+ANN = "ann@example.org"
+SENDER = "shop@example.org"
+
+PERMANENT = (
+    "550 5.1.1 <ann@example.org>: Recipient address rejected: User unknown",
+    "550-5.1.1 The account does not exist.\r\n550 5.1.1 Check for typos.",
+    "550 No such user relay@example.org",
+    "501 5.1.3 Bad recipient address syntax",
+    "552 5.3.4 Message size exceeds fixed limit",
+    "554 Transaction failed",
+)
+TEMPORARY = (
+    "421 4.3.2 Service shutting down",
+    "450 4.2.0 <ann@example.org>: Greylisted",
+    "450 4.1.1 User unknown",
+    "451 4.3.0 Temporary lookup failure",
+    "452 4.2.2 Mailbox full",
+    "454 4.7.1 <ann@example.org>: Relay access denied",
+    "530 5.7.0 Authentication required",
+    "550 5.4.5 Daily sending quota exceeded",
+    "550 relay not permitted",
+    "550 5.1.0 <shop@example.org>: Sender address rejected: User unknown",
+    "552 5.2.2 Mailbox full",
+    "554 5.7.1 <ann@example.org>: Relay access denied",
+    "554 5.7.1 Client host rejected: Access denied",
+    "hang up",
+)
+
+
+def connections() -> list[Connection]:
+    """Return the reactor's open connections."""
+    selected = (*reactor.getReaders(), *reactor.getWriters())
+    return [each for each in selected if isinstance(each, Connection)]
+
+
+class SmtpTestCase(TestCase):
+    """Runs a server, and a mailer whose timeouts follow a clock of the test's."""
+
+    timeout = 30
+
+    def setUp(self) -> None:
+        self.clock = Clock()
+        self.serve()
+
+    def serve(self, **options: Any) -> None:
+        self.server = SmtpServer(**options)
+        self.addCleanup(self.stop, self.server)
+        self.settings = Mail(
+            "127.0.0.1", self.server.port, "none", None, None, SENDER, None
+        )
+
+    async def stop(self, server: SmtpServer) -> None:
+        server.stop()
+        await self.until(lambda: not connections())
+
+    async def until(self, condition: Callable[[], object]) -> None:
+        while not condition():
+            await deferLater(reactor, 0.005)
+        await deferLater(reactor, 0)
+
+    async def send(self, to: str = ANN, **settings: Any) -> None:
+        message = Message(to, "Ännie\r\nBcc: all@example.org", "Grüezi\n.\n..\nBye", 17)
+        mailer = Mailer(replace(self.settings, **settings), reactor, self.clock)
+        await mailer.send(message, "feed-7.customers")
+
+    async def rejection(self, to: str = ANN) -> MailRejected:
+        with self.assertRaises(MailRejected) as caught:
+            await self.send(to)
+        rejected: MailRejected = caught.exception
+        self.assertNotIn("example", str(rejected))
+        return rejected
+
+    async def outage(self, **settings: Any) -> str:
+        with self.assertRaises(Undelivered) as caught:
+            await self.send(**settings)
+        return str(caught.exception)
+
+
+class MessageTests(SmtpTestCase):
+    """What arrives, and for which addresses."""
+
+    async def test_sent(self) -> None:
+        """A message arrives as it was written; its subject cannot add a header."""
+        await self.send()
+        await self.send()
+
+        first, again = (mail.message for mail in self.server.received)
+        self.assertEqual((first["From"], first["To"]), (SENDER, ANN))
+        self.assertEqual(first["Subject"], "Ännie Bcc: all@example.org")
+        self.assertNotIn("Bcc", first)
+        self.assertEqual(first.get_content().splitlines(), ["Grüezi", ".", "..", "Bye"])
+        self.assertEqual(first["Message-ID"], again["Message-ID"])
+        self.assertTrue(self.server.received[0].content.isascii())
+
+    async def test_domains(self) -> None:
+        """Domains are encoded by IDNA 2008. Odd ones that were stored still work."""
+        for address in ("a@straße.example", "a@localhost", "a@my_host", "a@☃.example"):
+            await self.send(address)
+
+        self.assertEqual(
+            self.server.recipients(),
+            [
+                "a@xn--strae-oqa.example",
+                "a@localhost",
+                "a@my_host",
+                "a@xn--n3h.example",
+            ],
+        )
+
+    async def test_configured_addresses(self) -> None:
+        """The configured addresses may have forms that a customer's may not."""
+        owner = "root@[127.0.0.1]"
+        await self.send(owner, owner=owner, sender="Shop<shop@localhost>")
+
+        [mail] = self.server.received
+        self.assertEqual((mail.sender, mail.recipient), ("shop@localhost", owner))
+
+    async def test_unusable_addresses(self) -> None:
+        """An invalid address that an earlier release stored fails permanently."""
+        for address in ("a@\uff3bb", "a..b@example.org", "=?utf-8?b??=@x", "a@.."):
+            self.assertTrue((await self.rejection(address)).permanent)
+        self.assertEqual(self.server.reached, [])
+
+    async def test_smtputf8(self) -> None:
+        """A non-ASCII local part is sent if, and only if, the server has SMTPUTF8."""
+        rejected = await self.rejection("jörg@example.org")
+        self.assertIn("SMTPUTF8", str(rejected))
+        self.assertTrue(rejected.permanent)
+
+        self.serve(enable_SMTPUTF8=True)
+        await self.send("jörg@example.org")
+
+        [mail] = self.server.received
+        self.assertEqual(mail.recipient, "jörg@example.org")
+        self.assertEqual(mail.options, ["SMTPUTF8"])
+        self.assertIn("To: jörg@example.org\r\n".encode(), mail.content)
+
+    async def test_given_up(self) -> None:
+        """The owner reads which receiver is tried no more, and why."""
+        mail = replace(self.settings, owner="me@shop")
+        configuration: Any = SimpleNamespace(mail=mail, shop=Shop())
+        seams = memory_seams(self.clock, counting_bytes())
+
+        await warning(configuration, reactor, seams, quiet())("webhook:books", "gone")
+
+        [received] = self.server.received
+        self.assertEqual(received.recipient, "me@shop")
+        self.assertIn("webhook:books is given up", received.message["Subject"])
+        self.assertIn("does not accept events: gone", received.message.get_content())
+
+
+class ReplyTests(SmtpTestCase):
+    """Which failures concern one mail, and which of those are permanent."""
+
+    async def test_replies(self) -> None:
+        """Replies to RCPT and to the message reject one mail, and name no address."""
+        for step in ("RCPT", "DATA"):
+            for reply in (*PERMANENT, *TEMPORARY):
+                self.server.replies = {(step, ANN): reply}
+                rejected = await self.rejection()
+                self.assertEqual(rejected.permanent, reply in PERMANENT, reply)
+
+    async def test_sender_rejected(self) -> None:
+        """A reply to MAIL concerns all mails."""
+        self.server.replies["MAIL", SENDER] = "553 5.7.1 Not your address"
+        self.assertEqual(
+            await self.outage(),
+            "the server answers MAIL with 553 5.7.1 Not your address",
+        )
+
+    async def test_server_away(self) -> None:
+        """A refused connection concerns all mails."""
+        self.assertIn("refused", await self.outage(port=1))
+
+    async def stalled(self, step: str) -> Deferred[None]:
+        self.server.stalls_at = step
+        self.server.reached.clear()
+        sending = Deferred.fromCoroutine(self.send())
+        await self.until(lambda: step in dict(self.server.reached))
+        return sending
+
+    async def test_slow_server(self) -> None:
+        """A server may take almost ten minutes to accept a message."""
+        sending = await self.stalled("DATA")
+        self.clock.advance(599)
+        self.server.proceed.set()
+
+        await sending
+
+        self.assertEqual(self.server.recipients(), [ANN])
+
+    async def test_timeouts(self) -> None:
+        """Each command has the timeout that RFC 5321 gives it."""
+        for step, seconds, error in (
+            ("MAIL", 300, Undelivered),
+            ("RCPT", 300, MailRejected),
+            ("DATA", 600, MailRejected),
+        ):
+            sending = await self.stalled(step)
+            self.clock.advance(seconds - 1)
+            self.assertNoResult(sending)
+            self.clock.advance(1)
+            failure = self.failureResultOf(sending, error)
+            self.assertIn(f"within {seconds} s", str(failure.value))
+
+    async def test_cancelled(self) -> None:
+        """Cancelling an attempt leaves no timer behind."""
+        sending = await self.stalled("RCPT")
+        sending.cancel()
+        self.failureResultOf(sending, CancelledError)
+        self.assertEqual(self.clock.getDelayedCalls(), [])
+
+
+class SecurityTests(SmtpTestCase):
+    """TLS and authentication happen exactly as configured."""
+
+    def certificate(self, *, trusted: bool) -> ssl.SSLContext:
+        """Make a self-signed certificate for the server."""
+        key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
+        name = x509.Name.from_rfc4514_string("CN=mail.example")
+        hosts = x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))])
+        day = timedelta(days=1)
+        pem = (
+            x509.CertificateBuilder(
+                name, name, key.public_key(), 1, now - day, now + day
+            )
+            .add_extension(hosts, critical=False)
+            .sign(key, hashes.SHA256())
+            .public_bytes(serialization.Encoding.PEM)
+        )
+        secret = key.private_bytes(
+            serialization.Encoding.PEM,
+            serialization.PrivateFormat.PKCS8,
+            serialization.NoEncryption(),
+        )
+        path = Path(self.mktemp())
+        path.write_bytes(pem + secret)
+        if trusted:
+            root = Certificate.loadPEM(pem)
+            self.patch(
+                smtp,
+                "optionsForClientTLS",
+                lambda host: optionsForClientTLS(host, root),
+            )
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(path)
+        return context
+
+    async def test_none_means_none(self) -> None:
+        """With ``tls = none`` an offer of STARTTLS is ignored."""
+        self.serve(tls_context=self.certificate(trusted=False))
+        await self.send()
+        self.assertEqual([mail.over_tls for mail in self.server.received], [False])
+
+    async def test_starttls_required(self) -> None:
+        """Nothing is sent without STARTTLS, or to a server that is not trusted."""
+        self.assertIn("does not offer STARTTLS", await self.outage(tls="starttls"))
+        self.assertEqual(self.server.reached, [])
+        self.serve(tls_context=self.certificate(trusted=False))
+        self.assertIn("certificate verify failed", await self.outage(tls="starttls"))
+        self.assertEqual(self.server.reached, [])
+
+    async def test_implicit_tls(self) -> None:
+        """With ``tls = tls`` the connection begins with a handshake."""
+        self.serve(implicit_tls=self.certificate(trusted=True))
+        await self.send(tls="tls")
+        self.assertEqual([mail.over_tls for mail in self.server.received], [True])
+
+    async def test_authentication(self) -> None:
+        """PLAIN and LOGIN work after STARTTLS; a wrong password holds all mail."""
+
+        def check(*arguments: Any) -> AuthResult:
+            right = tuple(arguments[-1]) == (b"shop", "sécret".encode())
+            return AuthResult(success=right, handled=False)
+
+        for excluded in ("PLAIN", "LOGIN"):
+            self.serve(
+                tls_context=self.certificate(trusted=True),
+                authenticator=check,
+                auth_required=True,
+                auth_exclude_mechanism=[excluded, "CRAM-MD5"],
+            )
+            self.settings = replace(self.settings, tls="starttls")
+            await self.send(user="shop", password="sécret")
+            self.assertEqual([mail.over_tls for mail in self.server.received], [True])
+            self.assertIn("535", await self.outage(user="shop", password="wrong"))
+            self.assertIn("530 5.7.0 Authentication required", await self.outage())
+            why = await self.outage(tls="none", user="shop", password="sécret")
+            self.assertIn("offers no AUTH", why)
+
+    async def test_cram_md5(self) -> None:
+        """CRAM-MD5 is preferred, because it does not reveal the password."""
+        self.serve(auth_require_tls=False)
+        await self.send(user="tim", password="tanstaaftanstaaf")
+        self.assertEqual(self.server.recipients(), [ANN])
+        self.assertIn("535", await self.outage(user="tim", password="wrong"))
+
+
+class Playback(Protocol):
+    """A server that sends all its replies at once, whatever the client says."""
+
+    transport: Any
+
+    def __init__(self, replies: bytes) -> None:
+        self.replies = replies
+
+    @override
+    def connectionMade(self) -> None:
+        self.transport.write(self.replies)
+
+
+class OddServerTests(SmtpTestCase):
+    """Servers that aiosmtpd cannot imitate."""
+
+    def play(self, replies: bytes) -> int:
+        factory = Factory.forProtocol(lambda: Playback(replies))
+        port = reactor.listenTCP(0, factory, interface="127.0.0.1")
+        self.addCleanup(port.stopListening)
+        return int(port.getHost().port)
+
+    async def test_bad_greetings(self) -> None:
+        """A server that does not greet properly holds all mail, with the reason."""
+        for greeting, why in {
+            b"421 Too busy\r\n": "answers the connection with 421 Too busy",
+            b"554 No service \xff\r\n": "answers the connection with 554 No service",
+            b"* OK IMAP4rev1\r\n": "is not SMTP",
+            b"220-hello\r\n" * 10_000: "too long",
+        }.items():
+            self.assertIn(why, await self.outage(port=self.play(greeting)))
+
+    async def test_helo(self) -> None:
+        """A server without EHLO gets HELO, and a reply may be a bare code."""
+        replies = b"220\r\n502\r\n250\r\n250\r\n251\r\n354\r\n451\r\n"
+        with self.assertRaises(MailRejected) as caught:
+            await self.send(port=self.play(replies))
+        self.assertEqual(
+            str(caught.exception), "the server answers the message with 451"
+        )
+
+
+class ResetLinkTests(SmtpTestCase):
+    """Links to new passwords are retried by the same rules as other mail."""
+
+    async def test_deferred_and_failed(self) -> None:
+        """A curable rejection is retried and a permanent one is logged; neither holds
+        up another link."""
+        events: list[Any] = []
+        seams = memory_seams(self.clock, counting_bytes())
+        observer: Any = events.append
+        logger = Logger(observer=observer)
+        mail_link = LinkMail(Shop(), self.settings, reactor, seams, logger)
+        self.server.replies["RCPT", ANN] = "554 5.7.1 Relay access denied"
+        self.server.replies["RCPT", "bob@example.org"] = "550 5.1.1 bob@example.org?"
+
+        for address in ("a@\uff3bb", ANN, "bob@example.org", "eve@straße.example"):
+            mail_link(address, "user", "https://shop.example/#/reset/x")
+        await self.until(
+            lambda: (
+                len(events) == 2
+                and self.server.received
+                and [call.getTime() for call in self.clock.getDelayedCalls()] == [1]
+            )
+        )
+        self.server.replies.clear()
+        self.clock.advance(1)
+        await self.until(
+            lambda: not self.clock.getDelayedCalls() and self.server.received[1:]
+        )
+
+        self.assertEqual(self.server.recipients(), ["eve@xn--strae-oqa.example", ANN])
+        self.assertNotIn("example", "".join(map(formatEvent, events)))

@@ -1,0 +1,162 @@
+"""Webhooks over HTTP, with a server at the other end."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import hmac
+from typing import Any
+
+import msgspec
+from twisted.internet import reactor as global_reactor
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.trial.unittest import TestCase
+from twisted.web.resource import Resource
+from twisted.web.server import NOT_DONE_YET, Site
+from typing_extensions import override
+
+from cartnet.config.notifications import Webhook
+from cartnet.shop.notifications.errors import ReceiverGone, Undelivered
+from cartnet.shop.notifications.webhook import WebhookReceiver
+from cartnet.shop.orders.feed import Event
+
+reactor: Any = global_reactor
+SECRET = b"s" * 24
+EVENT = Event("feed-7", msgspec.Raw(b'{"id":"s1-3","status":"placed"}'))
+
+
+class Server(Resource):
+    """Answers with a status, or never."""
+
+    isLeaf = True  # noqa: N815 (Twisted's name)
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.status: int | None = 204
+        self.retry_after: str | None = None
+        self.got: list[tuple[dict[str, str], bytes]] = []
+        self.asked: Deferred[None] = Deferred()
+
+    @override
+    def render(self, request: Any) -> Any:
+        headers = {
+            name.decode().lower(): values[0].decode()
+            for name, values in request.requestHeaders.getAllRawHeaders()
+        }
+        self.got.append((headers, request.content.read()))
+        if self.status is None:
+            self.asked.callback(None)
+            return NOT_DONE_YET
+        request.setResponseCode(self.status)
+        if self.retry_after is not None:
+            request.setHeader("Retry-After", self.retry_after)
+        if self.status == 302:
+            request.setHeader("Location", "/elsewhere")
+        return b""
+
+
+class WebhookTests(TestCase):
+    """What a receiver gets, and what counts as taken."""
+
+    def setUp(self) -> None:
+        self.server = Server()
+        port = reactor.listenTCP(0, Site(self.server), interface="127.0.0.1")
+        self.addCleanup(port.stopListening)
+        self.port = port.getHost().port
+        self.receiver = self.at(f"http://127.0.0.1:{self.port}/hook?a=1")
+
+    def at(self, url: str) -> WebhookReceiver:
+        return WebhookReceiver(Webhook("books", url, SECRET), reactor, lambda: 1_700.9)
+
+    async def refused(self, receiver: WebhookReceiver) -> str:
+        try:
+            await receiver.send(EVENT)
+        except Undelivered as undelivered:
+            return str(undelivered)
+        raise AssertionError("it was taken")
+
+    async def test_signed(self) -> None:
+        """The event comes as it is in the feed, signed as Standard Webhooks has it."""
+        await self.receiver.send(EVENT)
+
+        [(headers, body)] = self.server.got
+        self.assertEqual(
+            body, b'{"cursor":"feed-7","order":{"id":"s1-3","status":"placed"}}'
+        )
+        self.assertEqual(headers["webhook-id"], "feed-7")
+        self.assertEqual(headers["webhook-timestamp"], "1700")
+        digest = hmac.digest(SECRET, b"feed-7.1700." + body, hashlib.sha256)
+        self.assertEqual(
+            headers["webhook-signature"], f"v1,{base64.b64encode(digest).decode()}"
+        )
+        self.assertEqual(headers["content-type"], "application/json")
+
+    async def test_other_answers(self) -> None:
+        """Only 2xx is taken; a redirect is not followed."""
+        for status in (500, 404, 302):
+            self.server.status = status
+            said = await self.refused(self.receiver)
+            self.assertEqual(said, f"it answers with status {status}")
+        self.assertEqual(len(self.server.got), 3)
+
+    async def test_gone(self) -> None:
+        """410 is reported as a receiver that wants no more events."""
+        self.server.status = 410
+        with self.assertRaises(ReceiverGone):
+            await self.receiver.send(EVENT)
+
+    async def test_retry_after(self) -> None:
+        """Retry-After is read as seconds or as any of HTTP's three date formats."""
+        self.server.status = 429
+        for header, seconds in {
+            "120": 120,
+            "Thu, 01 Jan 1970 01:00:00 GMT": 3600 - 1700.9,
+            "Thursday, 01-Jan-70 01:00:00 GMT": 3600 - 1700.9,
+            "Thu Jan  1 01:00:00 1970": 3600 - 1700.9,
+            "Thu, 01 Jan 1970 00:00:01 GMT": 0,
+            "Thu, 99 Jan 1970 01:00:00 GMT": 0,
+            "-5": 0,
+            "nan": 0,
+            "": 0,
+        }.items():
+            self.server.retry_after = header
+            with self.assertRaises(Undelivered) as caught:
+                await self.receiver.send(EVENT)
+            self.assertEqual(caught.exception.retry_after, seconds, header)
+
+    async def test_credentials(self) -> None:
+        """``user:password@`` is percent-decoded and sent as Basic authentication."""
+        host = f"127.0.0.1:{self.port}"
+        await self.at(f"http://ann:p%2Fw:@%C3%A4@{host}/a@b").send(EVENT)
+        await self.at(f"http://{host}/a@b?next=http://c:d@e").send(EVENT)
+
+        [(first, _), (second, _)] = self.server.got
+        expected = base64.b64encode("ann:p/w:@ä".encode()).decode()
+        self.assertEqual(first["authorization"], f"Basic {expected}")
+        self.assertEqual(first["host"], host)
+        self.assertNotIn("authorization", second)
+
+    async def test_password_not_shown(self) -> None:
+        """No error repeats the password, even if it makes the URL invalid."""
+        self.server.status = 401
+        for password in ("hunter2", "hunter2/x", "hunter2#x", "hunter2?x"):
+            url = f"http://127.0.0.1:{password}@127.0.0.1:{self.port}/"
+            self.assertNotIn("hunter2", await self.refused(self.at(url)))
+            self.assertNotIn("hunter2", repr(Webhook("books", url, SECRET)))
+
+    async def test_nobody_there(self) -> None:
+        """A server that is away is told of in one line."""
+        said = await self.refused(self.at("http://127.0.0.1:1/"))
+        self.assertIn("refused", said)
+        self.assertNotIn("\n", said)
+
+    async def test_given_up(self) -> None:
+        """Who does not wait any longer ends the request, however Twisted wraps it."""
+        self.server.status = None
+        sending = Deferred.fromCoroutine(self.receiver.send(EVENT))
+        await self.server.asked
+
+        sending.cancel()
+
+        with self.assertRaises(CancelledError):
+            await sending

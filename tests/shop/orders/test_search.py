@@ -1,0 +1,102 @@
+"""Searches among orders, by those who run the shop."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from cartnet.shop.machines.commands import (
+    AddToCart,
+    BeginCheckout,
+    CancelOrder,
+    ConfirmPayment,
+    MarkOrder,
+)
+from cartnet.shop.machines.results import CheckoutBegun, Contact
+from cartnet.shop.orders import contacts, search
+from tests.shop.orders.test_rules import OrderCase
+
+
+class FindingTests(OrderCase):
+    """Who looks for an order finds it."""
+
+    def order(self, contact: Contact | None = None) -> CheckoutBegun:
+        self.group.do(AddToCart(self.session, None, "A", 1))
+        kept = None if contact is None else contacts.stored(contact)
+        found_by = None if contact is None else contacts.found_by(contact)
+        begun = self.group.do(
+            BeginCheckout(self.session, None, None, contact=kept, found_by=found_by)
+        )
+        assert isinstance(begun, CheckoutBegun)
+        self.finish(begun)
+        return begun
+
+    def find_all(self, **wanted: Any) -> list[str]:
+        """Page through all that is found."""
+        found: list[str] = []
+        before = None
+        while True:
+            asked = search.Wanted(**wanted, before=before)
+            page = self.group.read(
+                lambda tables, asked=asked: search.find(tables, asked)
+            )
+            found += [order.id for order in page.orders]
+            before = page.next
+            if before is None:
+                return found
+
+    def test_each_once(self) -> None:
+        """Paging through orders of one second gives each once, newest first."""
+        ids = [self.order().order for _ in range(25)]
+
+        self.assertEqual(self.find_all(limit=4), ids[::-1])
+        self.assertEqual(self.find_all(limit=25), ids[::-1])
+
+    def test_tracking_in_any_case(self) -> None:
+        """Nobody types a parcel's number in capitals."""
+        order = self.order().order
+        self.group.do(MarkOrder(None, None, order, "shipped", "RR12ch", by="boss"))
+
+        self.assertEqual(self.find_all(text="rr12CH"), [order])
+
+    def test_by_text(self) -> None:
+        """People are found by parts of what they typed, without case and accents."""
+        order = self.order(
+            Contact("Zoë Müller", "zoe@example.org", "Weg 5%\n8000 Zürich")
+        ).order
+        self.order(Contact("Bob", "b_b@example.org"))
+
+        for text in ("muller", "MÜLLER", "zurich", "zoe@", "5%", f" {order} "):
+            self.assertEqual(self.find_all(text=text), [order], text)
+        mark = MarkOrder(None, None, order, "shipped", "99.00.1", by="operator")
+        self.group.do(mark)
+        self.group.do(ConfirmPayment(None, None, order, 200, "Ref 7", "operator"))
+        for text in ("99.00.1", "Ref 7"):
+            self.assertEqual(self.find_all(text=text), [order], text)
+        self.assertEqual(len(self.find_all(text="ad")), 2)
+        self.assertEqual(self.find_all(text="%b%"), [])
+        self.assertEqual(self.find_all(text="'; DROP TABLE orders"), [])
+
+    def test_by_state(self) -> None:
+        """Each filter leaves out all others."""
+        packed, cancelled, fresh = (self.order().order for _ in "abc")
+        self.group.do(MarkOrder(None, None, packed, "packed", by="operator"))
+        self.group.do(CancelOrder(None, None, cancelled, by="operator"))
+        pending = self.begin().order
+
+        self.assertEqual(self.find_all(), [fresh, cancelled, packed])
+        self.assertEqual(self.find_all(status="placed"), [fresh, packed])
+        self.assertEqual(self.find_all(status="placed", delivery="open"), [fresh])
+        self.assertEqual(self.find_all(delivery="packed"), [packed])
+        self.assertEqual(self.find_all(status="cancelled"), [cancelled])
+        self.assertEqual(self.find_all(status="pending"), [pending])
+        self.assertEqual(self.find_all(user="bob"), [])
+
+    def test_by_time(self) -> None:
+        """A day's orders are those since its beginning, and before its end."""
+        old = self.order().order
+        self.group.time += 100
+        new = self.order().order
+        at = self.group.time + 5
+
+        self.assertEqual(self.find_all(since=at), [new])
+        self.assertEqual(self.find_all(until=at), [old])

@@ -1,0 +1,42 @@
+"""Each audience sees only its part of an order."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop.machines.results import Change, Contact, Order
+from cartnet.shop.orders.views import for_customer, for_payments, for_staff
+
+PARTS = {"ann", "home", "parcel", "reason", "internal", "secret", "reference"}
+ORDER = Order(
+    "s1-3",
+    "cancelled",
+    (),
+    100,
+    1,
+    user="ann",
+    contact=Contact(address="home"),
+    tracking="parcel",
+    changes=(
+        Change(2, "bank", "paid", "reference"),
+        Change(3, "ann", "cancelled", "reason", "internal"),
+    ),
+    access_key="secret",
+)
+
+
+def visible(order):
+    text = msgspec.json.encode(order).decode()
+    return {part for part in PARTS if f'"{part}"' in text}
+
+
+def test_customer():
+    assert visible(for_customer(ORDER)) == PARTS - {"internal"}
+
+
+def test_staff():
+    assert visible(for_staff(ORDER)) == PARTS - {"secret"}
+
+
+def test_payment_provider():
+    assert visible(for_payments(for_staff(ORDER))) == {"reference"}

@@ -1,0 +1,85 @@
+"""Runs a tool on a real file system that is full, then on ever more free space.
+
+The file system is a tmpfs in a mount namespace of a child process.
+"""
+
+from __future__ import annotations
+
+import os
+import pickle
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from cartnet.ops.errors import ToolError
+from tests.system.test_full_disk import may_mount
+
+STEP_BYTES: Final = 64 * 1024
+TOP: Final = Path(__file__).resolve().parents[3]
+
+
+def refusals(folder: Path, tool: Callable[[], object]) -> list[str]:
+    """Run a tool with more and more space in a folder, until it succeeds.
+
+    Each failure must be a :class:`ToolError`, and leave the folder as it was.
+
+    :param tool: is pickled for the child process.
+    :return: the messages of the failures.
+    """
+    unshare = may_mount()
+    if unshare is None:
+        pytest.skip("this user may not mount a tmpfs")
+    done = subprocess.run(
+        [*unshare, sys.executable, "-m", __name__],
+        input=pickle.dumps((folder, tool)),
+        cwd=TOP,
+        capture_output=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr.decode()
+    return done.stdout.decode().splitlines()
+
+
+def quiet(step: str) -> None:
+    """Ignore a tool's progress."""
+
+
+def _contents(folder: Path) -> dict[str, bytes | None]:
+    """Return what a folder holds, but for locks and SQLite's own leftovers."""
+    return {
+        str(path): path.read_bytes() if path.is_file() else None
+        for path in folder.rglob("*")
+        if not path.name.endswith((".lock", "-shm", "-wal", "ballast"))
+    }
+
+
+def _main() -> None:
+    folder, tool = pickle.load(sys.stdin.buffer)
+    saved = shutil.copytree(folder, folder.with_suffix(".saved"))
+    mount = ["mount", "-t", "tmpfs", "-o", "size=16m", "none", str(folder)]
+    subprocess.run(mount, check=True)
+    shutil.copytree(saved, folder, dirs_exist_ok=True)
+    before, ballast = _contents(folder), folder / "ballast"
+    with suppress(OSError), ballast.open("wb", 0) as file:
+        while file.write(bytes(STEP_BYTES)):
+            pass
+    while True:
+        try:
+            tool()
+        except ToolError as error:
+            print(error)
+        else:
+            return
+        after = _contents(folder)
+        assert after == before, sorted(after.keys() ^ before.keys())
+        os.truncate(ballast, ballast.stat().st_size - STEP_BYTES)
+
+
+if __name__ == "__main__":
+    _main()

@@ -1,0 +1,79 @@
+"""``restore`` and ``recover`` on a full disk: one clear line, and nothing half made."""
+
+from __future__ import annotations
+
+import os
+import re
+from functools import partial
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from cartnet.base import versions
+from cartnet.config.configuration import Configuration
+from cartnet.replication.raft.messages import Upgrade
+from cartnet.tools.backup import backup as backing_up
+from cartnet.tools.backup import recover
+from cartnet.tools.backup.restore import restore
+from cartnet.web.files.pictures import stem_of
+from tests.tools.backup.small_disk import quiet, refusals
+from tests.tools.backup.test_restore import NOW, elsewhere
+from tests.verification.offline.cluster_files import ClusterFiles, GroupFiles, topology
+
+pytestmark = pytest.mark.full
+
+PICTURE = b"\x89PNG\r\n\x1a\n" + bytes(100_000)
+NO_SPACE = re.compile("No space left on device|disk is full|disk I/O error")
+
+
+def back_up(tmp_path: Path, *pictures: bytes) -> Path:
+    here = Configuration(topology(), data=tmp_path / "here")
+    here.picture_folder.mkdir(parents=True)
+    for picture in pictures:
+        (here.picture_folder / f"{stem_of(picture)}.png").write_bytes(picture)
+    ClusterFiles(here.data).close()
+    backup = tmp_path / "shop.backup"
+    backing_up.run(here, backup, quiet, quiet, credentials=True, files=True)
+    return backup
+
+
+@pytest.mark.parametrize(
+    ("pictures", "message"),
+    [((), "free some space"), ((PICTURE,), "pictures: No space left")],
+    ids=["without pictures", "with a picture"],
+)
+def test_restore(tmp_path: Path, pictures: tuple[bytes, ...], message: str) -> None:
+    backup = back_up(tmp_path, *pictures)
+    there = Configuration(elsewhere(), data=tmp_path / "there")
+    there.data.mkdir()
+
+    said = refusals(there.data, partial(restore, there, backup, quiet, os.urandom, NOW))
+
+    assert any(message in line for line in said)
+    assert any("disk is full; nothing was changed" in line for line in said)
+    for line in said:
+        assert NO_SPACE.search(line)
+        assert str(there.data) in line
+
+
+def run_recover(configuration: Configuration, source: str) -> None:
+    group = configuration.topology.group("s1")
+    list(recover.run(configuration, group, source, lambda: True, quiet, 1000 * NOW))
+
+
+@pytest.mark.parametrize("source", ["s1r0.db", "s1r0.db.set-aside-1"])
+def test_recover(tmp_path: Path, source: str) -> None:
+    configuration = Configuration(topology(), data=tmp_path / "here")
+    data = configuration.data
+    data.mkdir()
+    files = GroupFiles(data, topology().group("s1"))
+    files.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
+    files.close()
+    (data / "s1r0.db.set-aside-1").write_bytes((data / "s1r0.db").read_bytes())
+
+    said = refusals(data, partial(run_recover, configuration, source))
+
+    assert said
+    for line in said:
+        assert NO_SPACE.search(line)

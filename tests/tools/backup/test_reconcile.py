@@ -1,0 +1,115 @@
+"""A recovered group lacks what the others know; a backup and its restore settle it."""
+
+from __future__ import annotations
+
+import os
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.config.configuration import Configuration
+from cartnet.shop.machines import commands
+from cartnet.shop.machines.inventory_commands import PlaceEvents, PutItem, SetStock
+from cartnet.tools.backup import backup, recover
+from cartnet.tools.backup.restore import restore
+from cartnet.verification.offline import check
+from tests.replication.storage.doubles import sqlite
+from tests.verification.offline.cluster_files import ClusterFiles, done, topology
+
+NOW = 2_000
+
+
+def quiet(line: str) -> None:
+    """Nobody looks on."""
+
+
+class LossTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.shop = Configuration(topology(), data=Path(self.mktemp()))
+        self.shop.data.mkdir()
+        self.files = ClusterFiles(self.shop.data)
+        self.groups = self.files.groups
+        for group in self.groups.values():
+            group.append(b'{"upgrade":6}')
+
+    def fall_behind(self, name: str) -> None:
+        done(self.groups[topology().group_of(name).name].storages.pop(name).close())
+
+    def recover(self, name: str) -> None:
+        self.files.close()
+        group = topology().group_of(name)
+        for other in {*group.names} - {name}:
+            (self.shop.data / f"{other}.db").unlink()
+        said = recover.run(self.shop, group, None, lambda: True, quiet, 1000 * NOW)
+        self.assertIn("run cartnet check", list(said)[-1])
+
+    def settle(self, finding: str) -> str:
+        self.assertRegex(
+            "\n".join(check.run(self.shop, quiet).lines()), f"wrong: .*{finding}"
+        )
+        file = self.shop.data / "shop.backup"
+        backup.run(self.shop, file, quiet, quiet, credentials=True, files=True)
+        self.shop = replace(self.shop, data=self.shop.data / "settled")
+        said = restore(self.shop, file, quiet, os.urandom, NOW)
+        report = check.run(self.shop, quiet)
+        self.assertTrue(report.clean, "\n".join(report.lines()))
+        return said
+
+    def value(self, name: str, query: str) -> Any:
+        with closing(sqlite.connect(self.shop.data / f"{name}.db")) as file:
+            return file.execute(query).fetchone()[0]
+
+    def test_shard(self) -> None:
+        """No new order gets the id of the lost one, whose stock goes back."""
+        self.files.add("ann", "s1", "C", None, behind=("s1r0",))
+        self.fall_behind("s1r0")
+        lost = self.files.checkout("ann", "s1", None)
+        self.groups["it"].propose(PlaceEvents("id-of-s1", 1))
+        self.recover("s1r0")
+
+        index = self.value("s1r0", "SELECT commit_index FROM hard_state")
+        self.assertGreater(index, self.groups["s1"].index)
+        self.assertIn(
+            f"{lost} (2 x C, 2 x B, 2 x A) is lost", self.settle("no such order")
+        )
+        self.assertEqual(
+            self.value("it0", "SELECT stock FROM items WHERE item = 'C'"), 100
+        )
+        self.assertEqual(self.value("s1r0", "SELECT item FROM cart_lines"), "C")
+
+    def test_inventory(self) -> None:
+        """Numbers and cursors are not given again; orders stand, even oversold."""
+        self.groups["it"].propose(SetStock("A", 1))
+        self.fall_behind("it0")
+        self.groups["it"].propose(SetStock("A", 9))
+        self.groups["it"].propose(PutItem(None, None, "D", "New", 5, 9))
+        cancelled = self.files.checkout("ann", "s1", None)
+        self.groups["s1"].propose(commands.CancelOrder(None, None, cancelled, by="eve"))
+        self.files.add("ann", "s1", "D", None)
+        stands = self.files.checkout("ann", "s1", None)
+        self.recover("it0")
+
+        lost_seconds = NOW - self.value("it0", "SELECT log_time FROM machine")
+        self.assertEqual(
+            self.value("it0", "SELECT numbers FROM order_counts"),
+            1_000 + lost_seconds * 100_000 // 86_400,
+        )
+        self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
+        # Former members are fenced only by a group of their own id.
+        self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")
+        said = self.settle("was not taken")
+        self.assertRegex(said, f"{cancelled} .* is cancelled")
+        self.assertRegex(said, f"{stands} .* stands.*2 x D too few; 1 x A too few")
+        stock = self.value("it0", "SELECT stock FROM items WHERE item = 'B'")
+        self.assertEqual(stock, 70 - 7 * 2)
+
+    def test_directory(self) -> None:
+        self.fall_behind("lb0")
+        self.groups["lb"].propose(commands.AssignShard("dan", "s2"))
+        self.files.register("dan", "s2")
+        self.recover("lb0")
+
+        self.assertIn("4 users", self.settle("dan is on s2, but has no home"))

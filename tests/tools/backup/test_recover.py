@@ -1,0 +1,190 @@
+"""``cartnet recover``, and ``check``, on the files of a shard whose members change."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+import textwrap
+from contextlib import closing
+from pathlib import Path
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base import versions
+from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
+from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.raft.messages import Roster, Upgrade
+from cartnet.replication.storage import join_marker, owner
+from cartnet.replication.storage.journal import NULL_COMMAND
+from cartnet.replication.storage.lock import FileLock
+from cartnet.replication.storage.recovery import latest_roster
+from cartnet.replication.storage.storage import Storage
+from cartnet.tools.backup import recover
+from cartnet.verification.offline import check
+from tests.replication.storage.doubles import InlineDisk, sqlite
+from tests.test_readme import TOP
+from tests.verification.offline.cluster_files import GroupFiles, done, topology
+
+GROUP = topology().group("s1")
+NOW_MS = 5_000
+
+
+class FilesCase(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.data = Path(self.mktemp())
+        self.data.mkdir()
+        self.configuration = Configuration(topology(), data=self.data)
+        self.files = GroupFiles(self.data, GROUP)
+        self.addCleanup(self.files.close)
+
+    def upgrade(self) -> None:
+        self.files.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
+
+    def stop(self, *names: str) -> None:
+        """Stop replicas; each has one entry more than the one before."""
+        for name in names:
+            done(self.files.storages.pop(name).close())
+            self.files.append(NULL_COMMAND)
+
+    def seat(self, *places: int) -> None:
+        members = {f"s1r{at}": f"127.0.0.1:{5005 + at}" for at in places}
+        roster = Roster(members, (), max(*places, 2) + 1, self.files.index + 1)
+        self.files.append(msgspec.json.encode(roster))
+
+    def recover(self, wanted: str | None = None, agrees: bool = True) -> str:
+        lines = recover.run(
+            self.configuration,
+            GROUP,
+            wanted,
+            lambda: agrees,
+            lambda _: None,
+            NOW_MS,
+        )
+        return "\n".join(lines)
+
+    def roster(self, name: str) -> Roster:
+        with closing(sqlite.connect(self.data / f"{name}.db")) as connection:
+            return latest_roster(connection.cursor())
+
+    def checked(self) -> str:
+        report = check.run(self.configuration, lambda _: None)
+        text = "\n".join(report.lines())
+        self.assertTrue(report.clean, text)
+        return text
+
+
+class ChoiceTests(FilesCase):
+    """s1r2 has the newest log, s1r0 the oldest."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.upgrade()
+        self.stop(*GROUP.names)
+
+    def test_newest(self) -> None:
+        """Its former file is kept, for its owner alone; the others count no more."""
+        before = (self.data / "s1r2.db").read_bytes()
+        self.assertIn("start them instead", self.recover())
+        self.assertEqual(self.roster("s1r2").learners, ("s1r0", "s1r1"))
+        kept = self.data / "s1r2.db.before-recovery-1"
+        self.assertEqual((kept.read_bytes(), kept.stat().st_mode & 0o77), (before, 0))
+        self.assertIn("s1r0: the file is from before a recovery", self.checked())
+
+    def test_damaged(self) -> None:
+        (self.data / "s1r0.db").write_text("no database")
+        with closing(sqlite.connect(self.data / "s1r2.db")) as connection, connection:
+            connection.execute("UPDATE log SET checksum = 1 WHERE idx = 2")
+        with self.assertRaisesRegex(ToolError, "cannot go on from s1r2"):
+            self.recover("s1r2")
+        said = self.recover()
+        self.assertIn("s1r2.db is newer, up to entry 5", said)
+        self.assertIn("What only s1r0, s1r2 held is lost", said)
+        self.assertEqual(self.roster("s1r1").voters, ("s1r1",))
+
+    def test_new_file(self) -> None:
+        path = self.data / "s1r0.db"
+        path.unlink()
+        mine = owner.Owner.of("demo", GROUP, "s1r0")
+        new = Storage(path, InlineDisk(), machine_for("shard"), mine, bytes)
+        done(new.open())
+        done(new.close())
+        with self.assertRaisesRegex(ToolError, "s1r0: name a sound file"):
+            self.recover("s1r0")
+        self.assertIn("the file of s1r0 is new", self.recover())
+
+    def test_set_aside(self) -> None:
+        (self.data / "s1r2.db").rename(self.data / "s1r2.db.set-aside-1")
+        (self.data / "s1r2.db").touch()
+        self.assertIn("go on from s1r2.db.set-aside-1", self.recover())
+        self.assertEqual(self.roster("s1r2").voters, ("s1r2",))
+
+    def test_set_aside_before_a_restore(self) -> None:
+        """Its log is no newer for being longer: it is taken only by its own name."""
+        aside = self.data / "s1r2.db.set-aside-1"
+        (self.data / "s1r2.db").rename(aside)
+        with closing(sqlite.connect(aside)) as connection, connection:
+            founders = {name: f"former {name}" for name in GROUP.names}
+            owner.save(connection.cursor(), "file_id", founders["s1r2"])
+            owner.save_founders(connection.cursor(), founders)
+        said = self.recover()
+        self.assertIn("go on from s1r1.db,", said)
+        self.assertIn(f"{aside.name} is left out", said)
+        self.assertNotIn("is newer", said)
+        self.assertIn(f"go on from {aside.name}", self.recover(aside.name))
+
+    def test_second_recovery_wins(self) -> None:
+        """Even where the clock has not gone on."""
+        self.recover()
+        self.recover("s1r0")
+        self.assertEqual(join_marker.read(self.data / "s1r0.db"), NOW_MS + 1)
+
+    def test_refusals_change_nothing(self) -> None:
+        before = {path: path.read_bytes() for path in self.data.glob("*.db")}
+        with self.assertRaisesRegex(ToolError, "nothing was changed"):
+            self.recover(agrees=False)
+        with self.assertRaisesRegex(ToolError, "--from it0"):
+            self.recover("it0")
+        lock = FileLock(self.data / "s1r1.db.lock")
+        lock.acquire("pid 7")
+        self.addCleanup(lock.release)
+        with self.assertRaisesRegex(ToolError, r"in use \(pid 7\)"):
+            self.recover()
+        after = [path for path in self.data.iterdir() if path.suffix != ".lock"]
+        self.assertEqual({path: path.read_bytes() for path in after}, before)
+
+    def test_script_refuses_afterwards(self) -> None:
+        self.recover()
+        manual = (TOP / "docs" / "operations.md").read_text("utf-8")
+        (script,) = re.findall(r"(?ms)^ +```python\n(.*?)^ +```$", manual)
+        repair = [sys.executable, "-c", textwrap.dedent(script), "s1r2.db", "s1r1.db"]
+        ran = subprocess.run(repair, cwd=self.data, capture_output=True, check=False)
+        self.assertIn(b"use cartnet recover", ran.stderr)
+
+
+class MembersTests(FilesCase):
+    def test_older_version(self) -> None:
+        self.stop(*GROUP.names)
+        with self.assertRaisesRegex(ToolError, "Repairing a stopped group"):
+            self.recover()
+
+    def test_missed_an_addition(self) -> None:
+        """That name is not given again, and one that was removed does not return."""
+        self.upgrade()
+        self.seat(1, 2)
+        self.stop("s1r0", "s1r1")
+        self.seat(1, 2, 3)
+        self.stop("s1r2")
+        self.recover("s1r1")
+        roster = self.roster("s1r1")
+        self.assertEqual((roster.learners, roster.places), (("s1r2", "s1r3"), 4))
+
+    def test_check_counts_voters(self) -> None:
+        """The files of removed replicas may lack what is committed."""
+        self.upgrade()
+        self.seat(1, 2)
+        self.seat(2)
+        self.stop(*GROUP.names)
+        self.assertIn("3 files of 12", self.checked())

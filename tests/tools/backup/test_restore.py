@@ -1,0 +1,302 @@
+"""A backup, and the shop that comes of it."""
+
+from __future__ import annotations
+
+import os
+import zipfile
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from twisted.internet.task import Clock
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
+from cartnet.config.configuration import Configuration
+from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
+from cartnet.replication.replica.backup_source import Copies
+from cartnet.replication.storage import join_marker
+from cartnet.shop.machines.inventory_commands import PlaceEvents, TakeBack
+from cartnet.tools.backup.archive import Writer, written
+from cartnet.tools.backup.backup import in_order
+from cartnet.tools.backup.restore import restore
+from cartnet.verification.offline import check
+from cartnet.web.files.pictures import stem_of
+from tests.replication.storage.doubles import sqlite
+from tests.verification.offline.cluster_files import ClusterFiles, topology
+
+NOW = 2_000_000
+
+
+def elsewhere() -> Topology:
+    """The same groups on one other machine, with one replica each."""
+    groups = [
+        group_of_addresses(group.name, group.kind, (f"10.0.0.9:{7000 + at}",))
+        for at, group in enumerate(topology().groups)
+    ]
+    return Topology("demo", tuple(groups))
+
+
+class RestoringTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.mktemp())
+        data = self.folder / "here"
+        data.mkdir(parents=True)
+        self.files = ClusterFiles(data)
+        self.addCleanup(self.files.close)
+        self.backup = self.folder / "shop.backup"
+        self.there = Configuration(elsewhere(), data=self.folder / "there")
+        self.there.data.mkdir()
+
+    def back_up(
+        self, *, credentials: bool = True, shops: bool = False, epoch: int = 0
+    ) -> None:
+        """:param shops: Ann orders something once her shard has been copied."""
+        with written(self.backup) as archive:
+            writer = Writer(archive, credentials=credentials)
+            writer.epoch = epoch
+            for group in in_order(topology()):
+                if shops and group.kind == "inventory":
+                    self.files.checkout("ann", "s1", "later")
+                self.copy(group, writer)
+            writer.finish("demo", NOW)
+
+    def copy(self, group: Group, writer: Writer) -> None:
+        """Copy a group's tables as its leader hands them out."""
+        storage = self.files.groups[group.name].storages[group.names[0]]
+        copies = Copies(storage, Clock())
+        taken = copies.take("mine").taken
+        assert taken is not None
+        for part in range(taken.parts):
+            rows = msgspec.json.decode(copies.read("mine", part).rows)
+            writer.write(rows, group.kind)
+        writer.end(group, taken.index, taken.version, taken.digest)
+        copies.stop()
+
+    def restore(self, later: int = 60) -> str:
+        return restore(
+            self.there, self.backup, lambda step: None, os.urandom, NOW + later
+        )
+
+    def rows(self, replica: str, query: str) -> list[Any]:
+        with closing(sqlite.connect(self.there.data / f"{replica}.db")) as file:
+            return file.execute(query).fetchall()
+
+    def refused(self) -> str:
+        with self.assertRaises(ToolError) as caught:
+            self.restore()
+        self.assertEqual(list(self.there.data.glob("*.db")), [])
+        return str(caught.exception)
+
+    def test_whole(self) -> None:
+        """All is there that was: what was pending is decided, and nothing is wrong."""
+        self.back_up()
+
+        said = self.restore()
+
+        self.assertRegex(
+            said, "^3 users, 3 items, 7 orders\nEverybody .* Guests cannot"
+        )
+        self.assertIn("reset-operator-password", said)
+        report = check.run(self.there, lambda step: None)
+        self.assertTrue(report.clean, "\n".join(report.lines()))
+        self.assertIn("7 orders placed and 0 pending", "\n".join(report.lines()))
+        hashes = self.rows("s1r0", "SELECT DISTINCT password_hash FROM accounts")
+        self.assertEqual(hashes, [("$argon2id$hash",)])
+        self.assertEqual(self.rows("s1r0", "SELECT * FROM sessions"), [])
+
+    def test_what_came_between(self) -> None:
+        """An order that only the inventory's copy knows has never been."""
+        self.back_up(shops=True)
+
+        self.assertIn("7 orders", self.restore())
+
+        report = check.run(self.there, lambda step: None)
+        self.assertTrue(report.clean, "\n".join(report.lines()))
+        ((stock,),) = self.rows("it0", "SELECT stock FROM items WHERE item = 'A'")
+        self.assertEqual(stock, 100 - 7 * 2)
+
+    def test_events_of_the_last_moment(self) -> None:
+        """Orders of which the inventory had not heard yet reach the feed as well."""
+        for group in self.files.groups.values():
+            group.append(b'{"upgrade":5}')
+        for _ in range(3):
+            self.files.checkout("ann", "s1", None)
+        self.files.groups["it"].propose(PlaceEvents("id-of-s1", 1))
+        self.back_up()
+        self.restore()
+
+        places = self.rows("it0", "SELECT event, count FROM places ORDER BY place")
+        self.assertEqual(sum(count for _, count in places), places[-1][0])
+        ((events,),) = self.rows("s1r0", "SELECT MAX(number) FROM order_events")
+        self.assertEqual(places[-1][0], events)
+        report = check.run(self.there, lambda step: None)
+        self.assertTrue(report.clean, "\n".join(report.lines()))
+
+    def test_new_names(self) -> None:
+        """Whatever was lost keeps its names: what comes gets others."""
+        self.back_up()
+        self.restore()
+
+        ((feed,),) = self.rows("it0", "SELECT group_id FROM machine")
+        self.assertRegex(feed, "^id-of-it_[0-9a-f]{16}$")
+        ((shard,),) = self.rows("s1r0", "SELECT group_id FROM machine")
+        self.assertEqual(shard, "id-of-s1")
+        ((numbers,),) = self.rows("it0", "SELECT numbers FROM order_counts")
+        self.assertGreater(numbers, 1_000)
+
+    def test_twice(self) -> None:
+        """What is lost after a restore keeps its names, too."""
+        self.back_up()
+        names = []
+        for later in (60, 120):
+            self.there = replace(self.there, data=self.folder / str(later))
+            self.restore(later)
+            ((index,),) = self.rows("s1r0", "SELECT applied_index FROM hard_state")
+            ((number,),) = self.rows("it0", "SELECT numbers FROM order_counts")
+            names.append((index, number))
+
+        self.assertGreater(names[1][0], names[0][0] + 60 * 10_000)
+        self.assertGreater(names[1][1], names[0][1] + 60)
+
+    def epoch(self) -> int:
+        """Return the epoch that all restored files have."""
+        query = "SELECT value FROM meta WHERE key = 'epoch'"
+        names = self.there.topology.names
+        ((epoch,),) = {row for name in names for row in self.rows(name, query)}
+        return int(epoch)
+
+    def test_epoch_is_the_time(self) -> None:
+        """So a later restore or recovery outranks this one."""
+        self.back_up()
+        self.assertNotIn("clock", self.restore(later=60))
+        self.assertEqual(self.epoch() // 1000, NOW + 60)
+
+    def test_epoch_exceeds_that_of_the_backup(self) -> None:
+        """The clock was ahead when the former shop was recovered."""
+        self.back_up(epoch=2_000 * NOW)
+        self.restore()
+        self.assertGreater(self.epoch(), 2_000 * NOW)
+
+    def test_epoch_exceeds_former_marks(self) -> None:
+        """The former shop was recovered after the backup, with a clock ahead."""
+        self.back_up()
+        join_marker.write(self.there.data / "s1r3.db", 2_000 * NOW)
+        self.restore()
+        self.assertGreater(self.epoch(), 2_000 * NOW)
+
+    def test_clock_behind_the_backup(self) -> None:
+        self.back_up()
+        self.assertIn("dated later than this host's clock", self.restore(later=-3600))
+
+    def test_number_of_a_pending_order(self) -> None:
+        """The lost shop may have given the next one to somebody else."""
+        self.back_up()
+        self.restore()
+
+        ((first,),) = self.rows("it0", "SELECT MIN(number) FROM takings")
+        self.assertGreater(first, 1_000)
+
+    def test_lost_cancellation(self) -> None:
+        """The operator hears of an order that only the inventory knew as cancelled."""
+        inventory = self.files.groups["it"]
+        inventory.append(b'{"upgrade":5}')
+        with closing(sqlite.connect(self.folder / "here" / "it0.db")) as file:
+            order = file.execute("SELECT group_id, order_index FROM takings").fetchone()
+        inventory.propose(TakeBack(*order))
+        self.back_up()
+
+        self.assertIn(f"order {order[0]}-{order[1]} is cancelled again", self.restore())
+
+    def test_without_credentials(self) -> None:
+        """No password can be guessed from the file; it is said what that means."""
+        self.back_up(credentials=False)
+
+        with zipfile.ZipFile(self.backup) as archive:
+            for name in archive.namelist():
+                self.assertNotIn(b"$argon2id", archive.read(name))
+        self.assertIn("every customer has to ask for a new one", self.restore())
+
+    def test_pictures(self) -> None:
+        """Uploaded pictures are there again, and nothing else that is called so."""
+        data = b"\x89PNG\r\n\x1a\n and so on"
+        name = f"{stem_of(data)}.png"
+        (self.folder / name).write_bytes(data)
+        with written(self.backup) as archive:
+            writer = Writer(archive, credentials=True)
+            for group in in_order(topology()):
+                self.copy(group, writer)
+            writer.write_picture(self.folder / name)
+            writer.finish("demo", NOW)
+
+        self.restore()
+
+        self.assertEqual((self.there.picture_folder / name).read_bytes(), data)
+
+    def test_damaged(self) -> None:
+        """Each part that differs is noticed, and so is an end that is missing."""
+        self.back_up()
+        whole = self.backup.read_bytes()
+        with zipfile.ZipFile(self.backup) as archive:
+            parts = archive.infolist()
+        for part in parts:
+            begins = part.header_offset + 30 + len(part.filename)
+            at = begins + part.compress_size // 2
+            damaged = whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1 :]
+            self.backup.write_bytes(damaged)
+            self.assertIn("damaged", self.refused(), part)
+        self.backup.write_bytes(whole[: len(whole) // 2])
+        self.assertIn("no backup", self.refused())
+
+    def test_other_groups(self) -> None:
+        """A shard too few would lose its customers."""
+        self.back_up()
+        self.there = replace(
+            self.there, topology=Topology("demo", elsewhere().groups[1:])
+        )
+        self.assertIn("have to be the same", self.refused())
+
+    def test_nothing_is_overwritten(self) -> None:
+        """Neither a shop nor a backup."""
+        self.back_up()
+        self.restore()
+        with self.assertRaisesRegex(ToolError, "nothing is overwritten"):
+            self.restore()
+        with self.assertRaisesRegex(ToolError, "nothing is overwritten"):
+            self.back_up()
+
+
+class CopiesTests(SynchronousTestCase):
+    """One copy at a time, for as long as somebody reads it."""
+
+    def setUp(self) -> None:
+        data = Path(self.mktemp())
+        data.mkdir()
+        files = ClusterFiles(data)
+        self.addCleanup(files.close)
+        self.clock = Clock()
+        self.copies = Copies(files.groups["s1"].storages["s1r0"], self.clock)
+        self.copies.take("one")
+
+    def test_one_after_the_other(self) -> None:
+        """Whoever wants another one waits until the first is read."""
+        self.assertRaises(Refused, self.copies.take, "two")
+        self.copies.read("one", 0)
+        self.clock.advance(COPY_DONE_SECONDS)
+
+        self.copies.take("two")
+        self.copies.read("two", 0)
+        self.copies.stop()
+
+    def test_forgotten(self) -> None:
+        """Who does not go on reading has to begin anew."""
+        self.clock.advance(COPY_IDLE_SECONDS_MAX - 1)
+        self.copies.take("one")
+        self.clock.advance(COPY_IDLE_SECONDS_MAX)
+
+        self.assertRaises(Refused, self.copies.read, "one", 0)
+        self.assertEqual(self.clock.getDelayedCalls(), [])

@@ -1,0 +1,249 @@
+"""A tool at a console's HTTP API: what is no answer is an error, in bounded time."""
+
+from __future__ import annotations
+
+import json
+import socket
+from typing import Any, cast
+
+from twisted.internet import reactor
+from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
+from twisted.internet.protocol import Factory, Protocol, connectionDone
+from twisted.internet.threads import blockingCallFromThread, deferToThread
+from twisted.python.failure import Failure
+from twisted.trial.unittest import TestCase
+from twisted.web.resource import Resource
+from twisted.web.server import Site
+from typing_extensions import override
+
+from cartnet.base.errors import Refused
+from cartnet.base.limits import IMPORT_PATIENCE_SECONDS, STAGED_ITEMS_MAX
+from cartnet.ops.errors import ToolError
+from cartnet.tools.catalogue_upload import Import
+from cartnet.tools.http_client import Web, WebBalancer
+from cartnet.tools.operator_client import PAUSE_SECONDS, Asking
+from tests.tools.test_catalogue_upload import APPLES, planned, table
+
+HEAD = b"HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+
+
+class _Console(Protocol):
+    """Answers the first bytes of any request with the same, and stays.
+
+    :ivar gone: fires when the connection has ended.
+    """
+
+    def __init__(self, answer: bytes) -> None:
+        self.gone: Deferred[None] = Deferred()
+        self._answer = answer
+
+    @override
+    def dataReceived(self, data: bytes) -> None:
+        assert self.transport is not None
+        self.transport.write(self._answer)
+
+    @override
+    def connectionLost(self, reason: Failure = connectionDone) -> None:
+        self.gone.callback(None)
+
+
+class _Consoles(Factory):
+    noisy = False
+
+    def __init__(self, answer: bytes) -> None:
+        self.answer = answer
+        self.consoles: list[Any] = []
+
+    @override
+    def buildProtocol(self, addr: object) -> _Console:
+        self.consoles.append(_Console(self.answer))
+        return cast("_Console", self.consoles[-1])
+
+    def hang_up(self) -> Deferred[Any]:
+        for console in self.consoles:
+            console.transport.abortConnection()
+        return gatherResults([console.gone for console in self.consoles])
+
+
+class WebTests(TestCase):
+    """One request."""
+
+    def web(self, answer: bytes, seconds_max: float = 30, scheme: str = "http") -> Web:
+        network: Any = reactor
+        consoles = _Consoles(answer)
+        port = network.listenTCP(0, consoles, interface="127.0.0.1")
+        self.addCleanup(port.stopListening)
+        url = f"{scheme}://127.0.0.1:{port.getHost().port}"
+        web = Web(reactor, url, seconds_max)
+        self.addCleanup(lambda: Deferred.fromCoroutine(web.close()))
+        self.addCleanup(consoles.hang_up)
+        return web
+
+    async def ask(
+        self, answer: bytes, seconds_max: float = 30, scheme: str = "http"
+    ) -> object:
+        return await self.web(answer, seconds_max, scheme).ask("GET", "/inventory")
+
+    async def test_answers(self) -> None:
+        """An answer is its JSON; a refusal is that refusal."""
+        self.assertEqual(await self.ask(HEAD % (b"200 OK", 2) + b"{}"), {})
+        refusal = b'{"error":{"code":"conflict","message":"no","details":{}}}'
+        with self.assertRaises(Refused) as caught:
+            await self.ask(HEAD % (b"409 Conflict", len(refusal)) + refusal)
+        self.assertEqual(caught.exception.code, "conflict")
+
+    def test_addresses(self) -> None:
+        """Of an address, that of the console is taken; what is none is one line, which
+        repeats no password."""
+        for url in ("http://127.0.0.1:8080", "https://shop.example"):
+            for rest in ("", "/", "/operator/?a=b%zz#c"):
+                self.assertEqual(Web(reactor, url + rest, 30).url, url)
+        for url in (
+            "127.0.0.1:8080",
+            "ftp://127.0.0.1:8080",
+            "http://",
+            "http://:8080",
+            "http://[::1",
+            "http://[::1]:8080",
+            "http://h:abc",
+            "http://h:",
+            "http://h:99999",
+            "http://h:-1",
+            "http://a..b:1",
+            "http://ex ample:80",
+            "http://user:secret@h:1",
+        ):
+            with self.assertRaises(ToolError) as raised:
+                Web(reactor, url, 30)
+            self.assertRegex(str(raised.exception), r"\A--url.*: expected .*\Z", url)
+            self.assertNotIn("secret", str(raised.exception))
+
+    async def test_no_console(self) -> None:
+        """What no console says is a failure of the connection."""
+        for answer in (
+            b"SSH-2.0-server\r\n",
+            HEAD % (b"200 OK", 4) + b"<p/>",
+            HEAD % (b"404 Not Found", 2) + b"{}",
+        ):
+            with self.assertRaises(OSError) as caught:
+                await self.ask(answer)
+            self.assertIn("what answered ", str(caught.exception))
+
+    async def test_no_session(self) -> None:
+        """Who knows nothing of sessions is no console."""
+        for answer in (b"{}", b"[]", b"null"):
+            web = self.web(HEAD % (b"200 OK", len(answer)) + answer)
+            with self.assertRaisesRegex(OSError, "what answered is no console"):
+                await web.log_in("correct horse")
+
+    async def test_no_tls(self) -> None:
+        """A plain port that was asked over TLS is told in words."""
+        with self.assertRaises(OSError) as caught:
+            await self.ask(HEAD % (b"400 Bad Request", 0), scheme="https")
+        self.assertIn("it does not speak TLS", str(caught.exception))
+
+    async def test_too_slow(self) -> None:
+        """Neither the head nor the rest of an answer is waited for without an end."""
+        for answer in (b"", HEAD % (b"200 OK", 99) + b'{"items":'):
+            with self.assertRaises(OSError):
+                await self.ask(answer, seconds_max=0.2)
+
+
+class _Inventory(Resource):
+    """Lets anybody in, and takes parts until it is to go away in the middle of one.
+
+    :ivar parts: that it has taken, in the order in which they came.
+    :ivar goes_at: how many it has when it goes away.
+    """
+
+    isLeaf = True  # noqa: N815 (Twisted's name)
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.parts: list[int] = []
+        self.goes_at: int | None = None
+        self.port: Any = None
+        self.number = 0
+
+    def listen(self) -> None:
+        network: Any = reactor
+        site = Site(self)
+        site.noisy = False
+        self.port = network.listenTCP(self.number, site, interface="127.0.0.1")
+        self.number = self.port.getHost().port
+
+    @override
+    def render(self, request: Any) -> bytes:
+        request.setHeader("Content-Type", "application/json")
+        if request.path == b"/api/v1/session":
+            return b'{"session":"s"}'
+        if request.path == b"/api/v1/items":
+            # The second page of two is asked for by the last item of the first.
+            after = request.args.get(b"after")
+            return b'{"items":[],"next":%s}' % (b"null" if after else b'"CH 1042/b"')
+        if request.path == b"/api/v1/imports/0f/parts":
+            self.parts.append(json.loads(request.content.read())["part"])
+            if len(self.parts) == self.goes_at:
+                self.port.stopListening()
+                request.transport.abortConnection()
+                return b""
+            return b'{"batch":"0f","part":%d}' % self.parts[-1]
+        assert request.path == b"/api/v1/imports/0f"
+        asked = json.loads(request.content.read())
+        assert asked == {"parts": 3, "replace": False, "check": False}
+        return b'{"revision":7,"added":1,"changed":0,"unchanged":0,"removed":0}'
+
+
+class ImportTests(TestCase):
+    """A catalogue through a console."""
+
+    timeout = 60
+
+    @override
+    def setUp(self) -> None:
+        self.paused: list[float] = []
+        self.inventory = _Inventory()
+        self.inventory.listen()
+        self.addCleanup(lambda: maybeDeferred(self.inventory.port.stopListening))
+
+    def importing(self, url: str, text: str) -> Import:
+        asking = Asking(
+            addresses=[url],
+            password="correct horse",
+            connect=lambda address: WebBalancer(reactor, address, 30),
+            pause=self.pause,
+            uptime=lambda: sum(self.paused),
+        )
+        return Import(asking, planned(text), "0f", lambda done: None)
+
+    def pause(self, seconds: float) -> None:
+        self.paused.append(seconds)
+        if len(self.paused) == 2:
+            blockingCallFromThread(cast("Any", reactor), self.inventory.listen)
+
+    async def test_nobody_listens(self) -> None:
+        """Where nobody listens it ends after a while, and says who does not."""
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            url = f"http://127.0.0.1:{server.getsockname()[1]}"
+        run = self.importing(url, APPLES)
+        self.paused = [0.0, 0.0]
+
+        refusal = f"^{url}: Connection was refused.*; nothing was imported$"
+        with self.assertRaisesRegex(ToolError, refusal):
+            await deferToThread(run.run, replace=False, check=False)
+
+        self.assertEqual(sum(self.paused), IMPORT_PATIENCE_SECONDS)
+
+    async def test_comes_back(self) -> None:
+        """A console that goes away midway and comes back gets the rest, and what it
+        had taken without saying so once more."""
+        self.inventory.goes_at = 2
+        url = f"http://127.0.0.1:{self.inventory.number}"
+        run = self.importing(url, table(2 * STAGED_ITEMS_MAX + 1))
+
+        await deferToThread(run.run, replace=False, check=False)
+
+        self.assertEqual(
+            (run.revision, sorted(self.inventory.parts[-3:])), (7, [0, 1, 2])
+        )
+        self.assertEqual(self.paused, [PAUSE_SECONDS, PAUSE_SECONDS])

@@ -1,0 +1,204 @@
+"""What has become of orders: whatever does not fit together in files is found."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.replication.raft.messages import Upgrade
+from cartnet.shop.machines import commands, inventory_commands
+from cartnet.shop.machines.results import CheckoutBegun, ReturnBegun
+from tests.verification.offline.cluster_files import ClusterFiles
+from tests.verification.offline.test_check import CheckCase
+
+PAYMENT_SECONDS = 600
+
+
+class HandledFiles(ClusterFiles):
+    """Such a cluster, of a shop that has sold with everything there is.
+
+    Ann has, after the three orders of before: one that is not paid, one that is paid
+    and shipped, one that was cancelled and whose payment is due, and one whose stock is
+    on its way back.
+    """
+
+    has_terms = False
+
+    def __init__(self, data: Path) -> None:
+        super().__init__(data)
+        upgrade = msgspec.json.encode(Upgrade(versions.HANDLED))
+        for group in self.groups.values():
+            group.append(upgrade)
+        self.shard = self.groups["s1"]
+        self.has_terms = True
+        self.buy()
+        shipped = self.buy()
+        self.pay(shipped)
+        self.shard.propose(
+            commands.MarkOrder(None, None, shipped, "shipped", "T1", None, "boss")
+        )
+        cancelled = self.buy()
+        self.pay(cancelled)
+        self.cancel(cancelled)
+        late = self.buy()
+        self.shard.propose(commands.CancelOrder(None, None, late, by="boss"))
+        # The feed is one event behind.
+        events = inventory_commands.PlaceEvents("id-of-s1", 8)
+        self.groups["it"].propose(events)
+
+    @override
+    def take(self, shard: str, begun: CheckoutBegun) -> Any:
+        take = inventory_commands.Take(
+            f"id-of-{shard}", begun.index, begun.lines, None, 0
+        )
+        if self.has_terms:
+            take = msgspec.structs.replace(take, numbered=True, shipping=40, tax=1900)
+        return self.groups["it"].propose(take)
+
+    def buy(self) -> str:
+        begun = self.begin("ann", "s1", None)
+        decision = self.take("s1", begun)
+        finish = commands.FinishCheckout(begun.order, decision, PAYMENT_SECONDS)
+        return self.shard.propose(finish).id
+
+    def pay(self, order: str) -> None:
+        total = 2 * 100 + 2 * 250 + 40
+        paid = commands.ConfirmPayment(None, None, order, total, order, "boss")
+        assert self.shard.propose(paid).status == "placed"
+
+    def cancel(self, order: str) -> None:
+        begun = self.shard.propose(commands.CancelOrder(None, None, order, by="boss"))
+        assert isinstance(begun, ReturnBegun)
+        self.groups["it"].propose(inventory_commands.TakeBack("id-of-s1", begun.index))
+        self.shard.propose(commands.FinishReturn(order))
+
+
+class OrderFilesTests(CheckCase):
+    """Orders that are held, paid, shipped, cancelled and returned."""
+
+    @override
+    @classmethod
+    def make_files(cls, data: Path) -> None:
+        HandledFiles(data).close()
+
+    def order(self, status: str) -> str:
+        """The SQL that finds the only order of Ann's with a status."""
+        return f"(SELECT log_index FROM orders WHERE status = '{status}' LIMIT 1)"
+
+    def test_clean(self) -> None:
+        """All of that is right, also while stock and events are under way."""
+        self.assertEqual(self.wrong(self.check()), {})
+
+    def test_returned_twice(self) -> None:
+        """Stock that went back for an order, and is sold all the same."""
+        self.edit_group("it", "UPDATE items SET stock = stock + 2 WHERE item = 'A'")
+        self.assert_wrong("S7", "item A: initial stock 100", "are sold")
+
+    def test_returned_for_nothing(self) -> None:
+        """Stock that went back for an order that is not cancelled."""
+        index = self.row("s1r1", f"SELECT {self.order('unpaid')}")[0]
+        self.edit_group("it", f"INSERT INTO returns VALUES ('id-of-s1', {index}, 1000)")
+        self.assert_wrong(
+            "S8",
+            f"order {index} of s1 is not cancelled, but it has taken its lines back",
+            alone=False,
+        )
+
+    def test_returned_unknown(self) -> None:
+        """Stock that went back for an order that never had any."""
+        self.edit_group("it", "INSERT INTO returns VALUES ('id-of-s1', 999, 1000)")
+        self.assert_wrong("S8", "id-of-s1-999 was taken back, but never", alone=False)
+
+    def test_total(self) -> None:
+        """A total that does not contain what it costs to send."""
+        self.edit_group("it", "UPDATE takings SET shipping = 30 WHERE shipping = 40")
+        self.edit_group("s1", "UPDATE orders SET shipping = 30 WHERE shipping = 40")
+        self.assert_wrong(
+            "S8", "has a total that its lines and its shipping do not add", alone=False
+        )
+
+    def test_numbers(self) -> None:
+        """Two orders with one number."""
+        for group, table in (("it", "takings"), ("s1", "orders")):
+            self.edit_group(group, f"UPDATE {table} SET number = 1 WHERE number = 2")
+        self.assert_wrong("S8", "2 orders have the number 1")
+
+    def test_other_terms(self) -> None:
+        """An order with another number than it was given."""
+        self.edit_group("s1", "UPDATE orders SET number = 9 WHERE number = 2")
+        self.assert_wrong("S8", "was taken with another total, time, number")
+
+    def test_not_held(self) -> None:
+        """An order that is not paid, and holds nothing."""
+        self.edit_group("s1", "DELETE FROM holds WHERE ends_at > 0")
+        self.assert_wrong("S8", "is not paid, but nothing holds its stock")
+
+    def test_held_for_nothing(self) -> None:
+        """An order that was paid, and may expire all the same."""
+        self.edit_group(
+            "s1",
+            "INSERT INTO holds SELECT log_index, 2000 FROM orders"
+            " WHERE delivery = 'shipped'",
+        )
+        self.assert_wrong("S8", "holds stock, though it is neither unpaid nor")
+
+    def test_paid_too_little(self) -> None:
+        """A payment of another amount."""
+        self.edit_group(
+            "s1",
+            "UPDATE payments SET amount = 1 WHERE due = 0",
+        )
+        self.assert_wrong("S8", "was paid, but not its total")
+
+    def test_payment_due(self) -> None:
+        """What was paid for a cancelled order is due until it was paid back."""
+        self.edit_group("s1", "UPDATE payments SET due = 0")
+        self.assert_wrong("S8", "is cancelled and was paid, but nobody has to pay it")
+
+    def test_payment_due_for_nothing(self) -> None:
+        """Nothing is due for an order that stands."""
+        self.edit_group("s1", "UPDATE payments SET due = 1")
+        self.assert_wrong("S8", "to be paid back, though it is not cancelled")
+
+    def test_status(self) -> None:
+        """An order that is not what its last event has made of it."""
+        self.edit_group("s1", "UPDATE orders SET tracking = 'T2' WHERE tracking = 'T1'")
+        self.assert_wrong("S8", "is not as its last event says")
+
+    def test_event_gone(self) -> None:
+        """An event that is not there."""
+        self.edit_group("s1", "DELETE FROM order_events WHERE what = 'shipped'")
+        self.assert_wrong(
+            "S8", "of its orders from 1 to 8, but 7 are there", alone=False
+        )
+        self.assert_wrong("S8", "has other changes than its events say", alone=False)
+
+    def test_event_of_nothing(self) -> None:
+        """An event of an order that is not there."""
+        self.edit_group(
+            "s1", "UPDATE order_events SET order_index = 999 WHERE what = 'unpaid'"
+        )
+        self.assert_wrong("S8", "order 999 of s1 has events, but is not there")
+
+    def test_place_twice(self) -> None:
+        """An event that the feed tells of twice."""
+        self.edit_group("it", "INSERT INTO places VALUES (9, 'id-of-s1', 8, 1)")
+        self.assert_wrong("S8", "the feed goes on at place 9 with event 8 of id-of-s1")
+
+    def test_place_gone(self) -> None:
+        """Events that the feed leaves out."""
+        self.edit_group("it", "DELETE FROM places")
+        self.assert_wrong("S8", "8 events of id-of-s1 should have a place in the feed")
+
+    def test_event_from_nowhere(self) -> None:
+        """The feed tells of more than has happened."""
+        self.edit_group(
+            "it",
+            "INSERT INTO places VALUES (13, 'id-of-s1', 13, 5)",
+            "UPDATE finished_orders SET events = 13 WHERE group_id = 'id-of-s1'",
+        )
+        self.assert_wrong("S8", "s1: the feed has 13 events", "there have been 9")

@@ -1,0 +1,67 @@
+"""A shopper's device."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any, cast
+
+import msgspec
+from twisted.internet.defer import Deferred
+from twisted.internet.task import Clock
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.errors import Refused
+from cartnet.verification.workload.caller import Means
+from cartnet.verification.workload.device import Device
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import History
+from cartnet.verification.workload.load_profile import Demand
+from cartnet.verification.workload.scope import Share
+from tests.replication.replica.listening import seams
+
+
+class FakeGroup:
+    """Shows one cart, and takes no order.
+
+    :ivar takes: what the cart says that checkouts take.
+    :ivar asked: the arguments of all checkouts.
+    """
+
+    def __init__(self, *takes: str) -> None:
+        self.takes = takes
+        self.asked: list[dict[str, Any]] = []
+
+    async def call(self, call: str, args: dict[str, Any], **_: Any) -> bytes:
+        if call == "checkout":
+            self.asked.append(args)
+            raise Refused("conflict", "no order is taken")
+        cart = {"version": 7, "items": [], "total": 0, "checkout_takes": self.takes}
+        return msgspec.json.encode(cart)
+
+
+class DeviceTests(SynchronousTestCase):
+    """Which new arguments it uses."""
+
+    def setUp(self) -> None:
+        self.balancers, self.shard = FakeGroup(), FakeGroup("version")
+        clients = cast("Any", {"lb": self.balancers, "s1": self.shard})
+        demand = Demand(1, 0.1, 1, "")
+        random, history = Random(1), History()
+        means = Means(clients, seams(Clock()), random, history, Tally(), Share())
+        self.device = Device(means, "ada", 0, 1, demand, None)
+        self.device.session = "s1.secret"
+
+    def shop(self) -> list[dict[str, Any]]:
+        """Return what the balancers were asked for."""
+        for _ in range(50):
+            for step in (self.device._read("get_cart", {}), self.device._check_out()):
+                self.successResultOf(Deferred.fromCoroutine(step))
+        asked, self.balancers.asked = self.balancers.asked, []
+        return asked
+
+    def test_offered(self) -> None:
+        """A shard offers what it takes itself; a balancer may be of an older release,
+        and is asked for no more than balancers offer."""
+        self.assertFalse(any("version" in args for args in self.shop()))
+        self.balancers.takes = ("version",)
+        self.assertTrue(any(args.get("version") == 7 for args in self.shop()))

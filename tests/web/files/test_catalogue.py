@@ -1,0 +1,228 @@
+"""A shop's own file by HTTP: what comes of it, and the way back."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+from unittest.mock import patch
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import (
+    HTTP_BODY_BYTES_MAX,
+    HTTP_UPLOADS_MAX,
+    UPLOADED_PICTURE_BYTES_MAX,
+)
+from cartnet.config.shop import Shop
+from cartnet.web.files import upload_limits
+from tests.shop.catalogue.spreadsheets.files import excel
+from tests.web.shopping import Answer, Shopping, asset_folder
+
+PATH = "/api/v1/catalogue"
+PRICES = "Artikelnummer;Titel;Preis;Farbe\nmug;Becher;8,59;rot\nlamp;Lampe;1.279,00;\n"
+PNG = b"\x89PNG\r\n\x1a\n and more"
+
+
+class CatalogueFileTests(SynchronousTestCase):
+    """The file, as a console takes and gives it."""
+
+    def setUp(self) -> None:
+        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.shopping.stop)
+        self.bearer = f"Bearer {self.shopping.operator()}"
+
+    def send(self, data: bytes | str, query: str = "", **headers: str) -> Answer:
+        content = data.encode() if isinstance(data, str) else data
+        headers = {"Authorization": self.bearer, "Content-Type": "text/csv"} | headers
+        return self.shopping.ask("POST", f"{PATH}?{query}", content, **headers)
+
+    def items(self) -> dict[str, Any]:
+        found = self.shopping.api("GET", "/inventory").json["items"]
+        return {item["id"]: item for item in found}
+
+    def test_tight_limit(self) -> None:
+        """Among all calls a file counts twice: for its upload, and for the rest."""
+        tight = Shop(address_limit=(("all", 4),))
+        self.shopping = Shopping(asset_folder(Path(self.mktemp())), settings=tight)
+        self.addCleanup(self.shopping.stop)
+        self.bearer = f"Bearer {self.shopping.operator()}"
+
+        sent = [self.send(PRICES, address="192.0.2.1").status for _ in range(3)]
+
+        self.assertEqual(sent, [200, 200, 429])
+
+    def test_checked_then_imported(self) -> None:
+        """The report says what was made of the file, and what comes of it."""
+        before = self.items()
+
+        checked = self.send(PRICES, "name=preise.csv&check=true").json
+
+        self.assertEqual(self.items(), before)
+        self.assertEqual(checked["format"], "CSV with semicolons")
+        self.assertIn({"field": "name", "title": "Titel"}, checked["columns"])
+        self.assertEqual(checked["columns_left_out"], ["Farbe"])
+        self.assertEqual((checked["added"], checked["imported"]), (2, False))
+        self.assertEqual(
+            checked["items"][1],
+            {
+                "id": "lamp",
+                "name": "Lampe",
+                "price": "1279.00",
+                "stock": 0,
+                "change": "added",
+            },
+        )
+        self.assertIn("a stock of 0", checked["notices"][-1]["text"])
+
+        done = self.send(PRICES, "name=preise.csv&stock=7").json
+
+        self.assertEqual(
+            done,
+            {**checked, "imported": True}
+            | {
+                "notices": [],
+                "items": [{**each, "stock": 7} for each in checked["items"]],
+            },
+        )
+        self.assertEqual(self.items()["mug"]["price"], 859)
+        self.assertEqual(self.items()["mug"]["stock"], 7)
+        again = self.send(PRICES).json
+        self.assertEqual((again["unchanged"], again["items"]), (2, []))
+
+    def test_currency(self) -> None:
+        """The shop's currency selects the price column, in a workbook too."""
+        folder = asset_folder(Path(self.mktemp()))
+        self.shopping = Shopping(folder, settings=Shop(currency="EUR"))
+        self.addCleanup(self.shopping.stop)
+        self.bearer = f"Bearer {self.shopping.operator()}"
+        rows = [["id", "name", "Price EUR", "Price USD"], ["mug", "Mug", "8", "9"]]
+
+        self.assertEqual(self.send(excel(rows)).status, 200)
+        refused = self.send("id,name,Price USD\nmug,Mug,9\n")
+
+        self.assertEqual(refused.refusal, (400, "bad_request"))
+        self.assertEqual(self.items()["mug"]["price"], 800)
+
+    def test_wrong_file(self) -> None:
+        """Nothing of a file counts in which something is wrong: a check shows all of
+        it, and an import is refused."""
+        wrong = PRICES + "x;Neu;;\ny;;5;\n"
+        checked = self.send(wrong, "check=true")
+
+        self.assertEqual((checked.status, checked.json["errors_count"]), (200, 2))
+        self.assertEqual([each["row"] for each in checked.json["errors"]], [4, 5])
+        refused = self.send(wrong)
+        self.assertEqual(refused.refusal, (400, "bad_request"))
+        self.assertEqual(refused.json["error"]["details"]["report"], checked.json)
+        self.assertNotIn("mug", self.items())
+        for data, query in ((PRICES, "prices=5"), (PRICES, "columns=x"), ("no", "")):
+            self.assertEqual(self.send(data, query).refusal, (400, "bad_request"))
+
+    def test_for_staff(self) -> None:
+        """Nobody else sends one, or gets one."""
+        shopper = f"Bearer {self.shopping.token()}"
+        self.assertEqual(self.send(PRICES, Authorization=shopper).status, 403)
+        self.assertEqual(self.send(PRICES, Authorization="").status, 401)
+        foreign = self.send(PRICES, Origin="https://elsewhere.example")
+        self.assertEqual(foreign.status, 403)
+        answer = self.shopping.api("GET", "/catalogue.csv", Authorization=shopper)
+        self.assertEqual(answer.status, 403)
+
+    def test_there_and_back(self) -> None:
+        """What the console gives it takes again, and nothing changes."""
+        self.send(PRICES)
+        for query in ("", "?separator=;&decimal=,"):
+            path = f"/catalogue.csv{query}"
+            sheet = self.shopping.api("GET", path, Authorization=self.bearer)
+            self.assertEqual(sheet.headers["content-type"], "text/csv; charset=utf-8")
+            again = self.send(sheet.body, "replace=true").json
+            counts = [again[name] for name in ("added", "changed", "removed")]
+            self.assertEqual((counts, again["unchanged"]), ([0, 0, 0], 2))
+
+    def test_workbook(self) -> None:
+        """A workbook comes in as its table would; a broken one is refused."""
+        sheet = excel([["id", "name", "price", "stock"], ["mug", "Mug", "8.59", "3"]])
+        report = self.send(sheet).json
+        self.assertEqual((report["imported"], report["added"]), (True, 1))
+        self.assertEqual(report["items"][0]["price"], "8.59")
+        broken = self.send(sheet[: len(sheet) // 2])
+        self.assertEqual(broken.refusal, (400, "bad_request"))
+
+    def test_large_file(self) -> None:
+        """A file may be larger than other requests, but not many of them at once."""
+        rows = "".join(f"i{n};Becher {n};8,59;{'x' * 80}\n" for n in range(900))
+        self.assertGreater(len(rows), HTTP_BODY_BYTES_MAX)
+        with patch.object(upload_limits, "HTTP_UPLOADS_MAX", 1):
+            slow = self.shopping.connect()
+            head = {"Content_Length": "100000", "Authorization": self.bearer}
+            slow.send("POST", PATH, b"", **head)
+            crowded = self.send(PRICES + rows)
+            slow.transport.loseConnection()
+            self.assertEqual(self.send(PRICES + rows).json["added"], 902)
+        self.assertEqual(crowded.refusal, (503, "overloaded"))
+
+    def test_places_are_for_staff(self) -> None:
+        """Neither an invented session nor a shopper's keeps the staff's file out."""
+        invented = self.bearer[:-8] + "A" * 8
+        for bearer in (invented, f"Bearer {self.shopping.token()}"):
+            for _ in range(HTTP_UPLOADS_MAX):
+                slow = self.shopping.connect()
+                slow.send("POST", PATH, b"", Content_Length="99", Authorization=bearer)
+            self.assertEqual(self.send(PRICES).status, 200)
+            self.assertRegex(slow.transport.value(), rb"^HTTP/1.1 40[13]")
+
+    def test_nothing_is_read_of_who_is_not_known_yet(self) -> None:
+        """They have no place meanwhile, and get none if they have left by then."""
+        self.shopping.calls.holds = "list_items"
+        *gone, last = [self.shopping.connect() for _ in range(HTTP_UPLOADS_MAX + 1)]
+        for each in (*gone, last):
+            each.send("POST", PATH, PRICES.encode(), Authorization=self.bearer)
+            self.assertEqual(each.transport.producerState, "paused")
+        self.shopping.calls.holds = None
+        self.assertEqual(self.send(PRICES).status, 200)
+        for each in gone:
+            each.transport.loseConnection()
+
+        self.shopping.calls.release()
+
+        self.assertRegex(last.transport.value(), rb"^HTTP/1.1 200")
+        self.assertEqual(last.transport.producerState, "producing")
+
+
+class PictureTests(SynchronousTestCase):
+    """Pictures of items."""
+
+    def setUp(self) -> None:
+        self.folder = Path(self.mktemp())
+        self.shopping = Shopping(
+            asset_folder(Path(self.mktemp())), pictures=self.folder
+        )
+        self.addCleanup(self.shopping.stop)
+        self.bearer = f"Bearer {self.shopping.operator()}"
+
+    def send(self, data: bytes, **headers: str) -> Answer:
+        headers = {"Authorization": self.bearer, "Content-Type": "image/png"} | headers
+        return self.shopping.ask("POST", "/api/v1/pictures", data, **headers)
+
+    def test_kept_and_served(self) -> None:
+        """A picture is there once, under the hash of its bytes, for ever."""
+        name = self.send(PNG).json["picture"]
+
+        self.assertEqual(self.send(PNG).json["picture"], name)
+        self.assertEqual([each.name for each in self.folder.iterdir()], [name])
+        shown = self.shopping.ask("GET", f"/pictures/{name}")
+        self.assertEqual((shown.status, shown.body), (200, PNG))
+        self.assertEqual(shown.headers["content-type"], "image/png")
+        self.assertIn("immutable", shown.headers["cache-control"])
+
+    def test_nothing_but_pictures(self) -> None:
+        """What is no picture is neither taken nor served, whatever it is called."""
+        page = self.send(b"<svg onload='alert(1)'>")
+        self.assertEqual(page.refusal, (415, "bad_request"))
+        self.assertEqual(self.send(PNG, Authorization="").status, 401)
+        large = self.send(PNG + b"x" * UPLOADED_PICTURE_BYTES_MAX)
+        self.assertEqual(large.refusal, (413, "too_large"))
+        self.folder.mkdir()
+        (self.folder / "secret.html").write_text("secret")
+        for name in ("secret.html", "..%2Fsecret.png", f"{'0' * 32}.png"):
+            self.assertEqual(self.shopping.ask("GET", f"/pictures/{name}").status, 404)

@@ -1,0 +1,208 @@
+"""Orders as a file for spreadsheets: whole, by day, and nothing in it that acts."""
+
+from __future__ import annotations
+
+import csv
+import io
+from pathlib import Path
+from unittest.mock import patch
+from zoneinfo import ZoneInfo
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import SHEET_RETRY_SECONDS
+from cartnet.shop.machines.results import Contact, Order, Paid, ShownLine
+from cartnet.web.files import order_export
+from cartnet.web.files.order_rows import COLUMNS, Form, kept_text
+from tests.web.shopping import Shopping, asset_folder
+
+CONTACT = {
+    "name": "=1+1",
+    "email": "ann@shop.example",
+    "address": "Rue de l'Église 1\n1204 Genève",
+    "phone": "+41 79 123 45 67",
+}
+
+
+class CellTests(SynchronousTestCase):
+    """What a spreadsheet makes of a cell."""
+
+    def test_text_stays_text(self) -> None:
+        """No text is a formula, a number or a date to a spreadsheet, and all of it is
+        still there to be read."""
+        for typed in (
+            *("=1+1", "+41 79 123 45 67", "-2", "@SUM(A1)", "\t=1", "\r=1", "\r\n=1"),
+            *(" =1", "\u200b=1", "\uff1d1+1"),
+            *("0791234567", "1e5", "3-4", "1/2", "12:30", "996012345678901234"),
+        ):
+            self.assertEqual(kept_text(typed), "'" + typed.replace("\r\n", "\n"))
+        for typed in ("Ann", "a=b", "Bahnhofstrasse 3", "1Z999AA10123456784", "É", ""):
+            self.assertEqual(kept_text(typed), typed)
+
+    def test_row(self) -> None:
+        """An order is one row, its day and its numbers as its reader writes them."""
+        order = Order(
+            id="x-1",
+            status="placed",
+            lines=(ShownLine("A", "Tea; green", 2, 1250),),
+            total=3205,
+            placed_at=1_795_389_300,
+            number=1042,
+            user="ann",
+            contact=Contact(address="Rue 1\r\nGenève"),
+            shipping=705,
+            tracking="99.00.1",
+            payment=Paid("=r1", 3205, "due"),
+        )
+
+        data = Form(";", ",", ZoneInfo("Europe/Zurich")).rows([order], headed=True)
+
+        self.assertTrue(data.startswith(b"\xef\xbb\xbfNumber;Date;"))
+        self.assertTrue(
+            data.endswith(b";7,05;;32,05;'99.00.1;32,05;'=r1;due;32,05;\r\n")
+        )
+        head, row = csv.reader(io.StringIO(data.decode("utf-8-sig")), delimiter=";")
+        self.assertEqual(tuple(head), COLUMNS)
+        self.assertEqual(
+            row[:6], ["1042", "2026-11-23", "00:15", "placed", "open", "ann"]
+        )
+        self.assertEqual(row[8], "Rue 1\nGenève")
+        self.assertEqual(row[11], "2 \u00d7 Tea; green (A)")
+
+
+class SheetTests(SynchronousTestCase):
+    """The file, as a console sends it."""
+
+    def setUp(self) -> None:
+        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.shopping.stop)
+
+    def order(self, count: int) -> None:
+        bearer = f"Bearer {self.shopping.token()}"
+        for _ in range(count):
+            for path, body in (
+                ("/cart/items", {"item": "A", "quantity": 1}),
+                ("/checkout", {"contact": CONTACT}),
+            ):
+                answer = self.shopping.api("POST", path, body, Authorization=bearer)
+                self.assertLess(answer.status, 300, answer.body)
+
+    def send(self, query: str = "") -> tuple[str, bytes]:
+        """Ask for the file as the operator; return the head and the chunks' data."""
+        bearer = f"Bearer {self.shopping.operator()}"
+        self.wire = self.shopping.connect()
+        self.wire.send("GET", f"/api/v1/orders.csv{query}", Authorization=bearer)
+        return self.received()
+
+    def received(self) -> tuple[str, bytes]:
+        head, _, rest = self.wire.transport.value().partition(b"\r\n\r\n")
+        data = b""
+        while rest and not rest.startswith(b"0\r\n\r\n"):
+            size, _, rest = rest.partition(b"\r\n")
+            data += rest[: int(size, 16)]
+            rest = rest[int(size, 16) + 2 :]
+        self.whole = rest == b"0\r\n\r\n"
+        return head.decode(), data
+
+    def rows(self, data: bytes) -> list[dict[str, str]]:
+        return list(csv.DictReader(io.StringIO(data.decode("utf-8-sig"))))
+
+    def test_all_pages(self) -> None:
+        """However many pages there are, each order is in the file once."""
+        self.order(5)
+
+        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+            head, data = self.send()
+
+        self.assertIn("Content-Type: text/csv; charset=utf-8", head)
+        self.assertIn('attachment; filename="orders.csv"', head)
+        self.assertTrue(self.whole)
+        rows = self.rows(data)
+        self.assertEqual([row["Number"] for row in rows], ["5", "4", "3", "2", "1"])
+        self.assertEqual(rows[0]["Name"], "'=1+1")
+        self.assertEqual(rows[0]["Phone"], "'+41 79 123 45 67")
+        self.assertEqual(rows[0]["Address"], CONTACT["address"])
+
+    def test_days(self) -> None:
+        """The first and the last day are whole ones; filters are those of a search."""
+        self.order(1)
+        day = self.rows(self.send()[1])[0]["Date"]
+
+        head, data = self.send(f"?since={day}&until={day}&status=placed")
+        self.assertIn(f'filename="orders-{day}.csv"', head)
+        self.assertEqual(len(self.rows(data)), 1)
+        for query in ("since=2999-01-01", "until=1999-12-31", "delivery=shipped"):
+            self.assertEqual(self.rows(self.send(f"?{query}")[1]), [], query)
+
+    def test_refusals(self) -> None:
+        """Who may not see orders, or asks for what is none, gets an error, no file."""
+        path = "/orders.csv"
+        shopper = f"Bearer {self.shopping.token()}"
+        operator = f"Bearer {self.shopping.operator()}"
+
+        self.assertEqual(self.shopping.api("GET", path).refusal[0], 401)
+        answer = self.shopping.api("GET", path, Authorization=shopper)
+        self.assertEqual(answer.refusal, (403, "forbidden"))
+        for query in (
+            *("since=today", "until=2026-02-30", "until=9999-12-31", "since=2026-W1-1"),
+            *("separator=x", "decimal=%3B", "status=lost", "refund=maybe", "limit=1"),
+        ):
+            answer = self.shopping.api("GET", f"{path}?{query}", Authorization=operator)
+            self.assertEqual(answer.refusal, (400, "bad_request"), query)
+        answer = self.shopping.api(
+            "GET", path, Authorization=operator, Origin="http://elsewhere.example"
+        )
+        self.assertEqual(answer.refusal, (403, "forbidden"))
+
+    def test_a_slow_reader(self) -> None:
+        """Nothing more is read from the shop than has room on the way out."""
+        self.order(5)
+        calls = self.shopping.calls
+        calls.holds = "find_orders"
+
+        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+            self.send()
+            calls.release()
+            self.wire.transport.producer.pauseProducing()
+            calls.release()
+            asked = [each.call for each in calls.asked].count("find_orders")
+            self.assertEqual(asked, 2)
+            self.wire.transport.producer.resumeProducing()
+            calls.release()
+
+        self.assertEqual(len(self.rows(self.received()[1])), 5)
+        self.assertTrue(self.whole)
+
+    def test_an_election(self) -> None:
+        """A group that has no leader for a moment delays the file, and no more."""
+        self.order(5)
+        calls = self.shopping.calls
+        calls.holds = "find_orders"
+
+        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+            self.send()
+            calls.release()
+            shard = self.shopping.shop.shard
+            leader, shard.leader = shard.leader, None
+            calls.holds = None
+            calls.release()
+            self.assertFalse(self.received()[1].endswith(b"1\r\n"))
+            shard.leader = leader
+            self.shopping.clock.advance(SHEET_RETRY_SECONDS)
+
+        self.assertEqual(len(self.rows(self.received()[1])), 5)
+        self.assertTrue(self.whole)
+
+    def test_cut_off(self) -> None:
+        """What breaks in the middle ends the connection: no part passes for a whole."""
+        self.order(5)
+        self.shopping.calls.holds = "find_orders"
+
+        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+            self.send()
+            self.shopping.calls.release()
+            self.shopping.calls.broken = True
+            self.shopping.calls.release()
+
+        self.assertFalse(self.whole)
+        self.assertFalse(self.wire.is_open)

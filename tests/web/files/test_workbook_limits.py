@@ -1,0 +1,100 @@
+"""Tiny workbooks that describe gigabytes of cells are refused without harm."""
+
+from __future__ import annotations
+
+import resource
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX
+from cartnet.shop.catalogue.spreadsheets.reader import Wishes
+from cartnet.tools.main import main
+from cartnet.web.files.workbook_process import WORKBOOK_MEMORY_BYTES_MAX, read_catalogue
+from tests.shop.catalogue.spreadsheets.files import excel, libreoffice
+from tests.web.shopping import Shopping, asset_folder
+
+ROWS = [["id", "name", "price"], ["mug", "Mug", "8.59"]]
+OUT_OF_MEMORY = "needs more than 768 MiB of memory"
+
+linux_only = pytest.mark.skipif(
+    sys.platform != "linux", reason="only Linux enforces the memory limit"
+)
+
+
+def repeated_cells(rows: int, columns: int, text: str = "x") -> bytes:
+    return libreoffice(
+        ROWS,
+        more=f'<table:table-row table:number-rows-repeated="{rows}">'
+        f'<table:table-cell table:number-columns-repeated="{columns}"'
+        f' office:value-type="string"><text:p>{text}</text:p></table:table-cell>'
+        "</table:table-row>",
+    )
+
+
+def prefixed_cell(column: str, row: int) -> bytes:
+    """Return a workbook with a distant cell whose tag has a namespace prefix."""
+    namespace = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
+    return excel(
+        ROWS,
+        more=f'<row r="{row}"><x:c xmlns:x="{namespace}" r="{column}{row}">'
+        "<x:v>1</x:v></x:c></row>",
+    )
+
+
+HUGE = {
+    "repeated cells": (repeated_cells(90_000, 1_000), OUT_OF_MEMORY),
+    "repeated long text": (repeated_cells(100, 300, "x" * 90_000), OUT_OF_MEMORY),
+    "namespace prefix": (prefixed_cell("ZZ", 130_000), OUT_OF_MEMORY),
+    "fits in memory": (prefixed_cell("ZZ", 8_000), "8000 rows and 702 columns"),
+}
+
+
+@pytest.fixture
+def shopping(tmp_path: Path) -> Iterator[Shopping]:
+    shopping = Shopping(asset_folder(tmp_path / "assets"))
+    yield shopping
+    shopping.stop()
+
+
+@linux_only
+@pytest.mark.parametrize("case", HUGE)
+def test_console_answers_400(case: str, shopping: Shopping) -> None:
+    data, reason = HUGE[case]
+    headers = {
+        "Authorization": f"Bearer {shopping.operator()}",
+        "Content-Type": "application/octet-stream",
+    }
+    peak_before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
+
+    answer = shopping.ask("POST", "/api/v1/catalogue", data, **headers)
+
+    assert answer.refusal == (400, "bad_request")
+    assert reason in answer.json["error"]["message"]
+    peak = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
+    # A child's peak starts at that of the process from which it was forked.
+    inherited = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    assert peak <= max(peak_before, inherited, WORKBOOK_MEMORY_BYTES_MAX // 1024)
+
+
+@linux_only
+def test_command_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = tmp_path / "huge.xlsx"
+    path.write_bytes(HUGE["namespace prefix"][0])
+
+    assert main(["import-catalog", str(path)]) == 1
+    assert OUT_OF_MEMORY in capsys.readouterr().err
+
+
+def test_full_catalogue_fits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The reader also ignores Python files in the current folder."""
+    (tmp_path / "python_calamine.py").write_text("raise SystemExit(3)")
+    monkeypatch.chdir(tmp_path)
+    rows = [[f"i{n}", "Mug", "8.59", "text " * 200] for n in range(CATALOGUE_ITEMS_MAX)]
+    data = excel([["id", "name", "price", "description"], *rows])
+
+    reading = read_catalogue(data, Wishes(), 2, None)
+
+    assert (len(reading.items), reading.errors.count) == (CATALOGUE_ITEMS_MAX, 0)

@@ -1,0 +1,79 @@
+"""Customers behind a proxy count as themselves; nobody else may say who they are."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from hypothesis import given
+from hypothesis import strategies as st
+from twisted.internet.address import IPv4Address
+from twisted.trial.unittest import SynchronousTestCase
+from twisted.web.http_headers import Headers
+
+from cartnet.base.limits import REGISTRATIONS_PER_MINUTE_MAX
+from cartnet.web.http.proxies import Proxies
+from tests.web.shopping import PASSWORD, Shopping, asset_folder
+
+PROXY, OTHER = "10.1.2.3", "192.0.2.7"
+LOGIN = {"username": "ann", "password": PASSWORD}
+
+
+class ProxiesTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        proxies = Proxies(("10.0.0.0/8", "2001:db8::1"))
+        self.shopping = Shopping(asset_folder(Path(self.mktemp())), proxies=proxies)
+        self.addCleanup(self.shopping.stop)
+        self.proxies = proxies
+
+    def ask(self, peer: str, path: str, body: Any = None, **headers: str) -> Any:
+        path = f"/api/v1{path}"
+        return self.shopping.ask("POST", path, body, address=peer, **headers)
+
+    def test_https_outside(self) -> None:
+        """The browser's cookie and origin are those of HTTPS, though none is here."""
+        self.shopping.token()
+        seen = {"X_Forwarded_Proto": "https", "Origin": "https://shop.example:8080"}
+
+        entered = self.ask(PROXY, "/session", LOGIN, **seen)
+        self.assertIn("__Host-cartnet_session", entered.headers["set-cookie"])
+        self.assertIn("Secure", entered.headers["set-cookie"])
+        refused = self.ask(OTHER, "/session", LOGIN, **seen)
+        self.assertEqual(refused.refusal, (403, "forbidden"))
+
+    def test_limits(self) -> None:
+        """Customers of one proxy are not limited together."""
+        for number in range(REGISTRATIONS_PER_MINUTE_MAX + 1):
+            account = {"username": f"u{number}", "password": PASSWORD}
+            one_each = {"X_Forwarded_For": f"203.0.113.{number}"}
+            self.assertEqual(
+                self.ask(PROXY, "/accounts", account, **one_each).status, 201
+            )
+        for number in range(REGISTRATIONS_PER_MINUTE_MAX + 1):
+            account = {"username": f"v{number}", "password": PASSWORD}
+            answer = self.ask(
+                PROXY, "/accounts", account, X_Forwarded_For="203.0.113.1"
+            )
+        self.assertEqual(answer.refusal, (429, "rate_limited"))
+
+    def test_several(self) -> None:
+        """Behind the last one that is trusted stands who asks."""
+        for said, asker in (
+            ("203.0.113.5", "203.0.113.5"),
+            ("1.1.1.1, 203.0.113.5, 10.9.9.9", "203.0.113.5"),
+            ("2001:db8::5, 2001:db8::1", "2001:db8::5"),
+            ("unknown", PROXY),
+            ("", PROXY),
+        ):
+            self.assertEqual(self.asker(PROXY, said), asker, said)
+        self.assertEqual(self.asker(OTHER, "203.0.113.5"), OTHER)
+
+    def asker(self, peer: str, said: str) -> str:
+        headers = Headers({"X-Forwarded-For": [said]})
+        asker: Any = self.proxies.asker(IPv4Address("TCP", peer, 1), headers)
+        return str(asker.host)
+
+    @given(st.text(st.characters(codec="latin-1", exclude_categories=["Cc"])))
+    def test_anything(self, said: str) -> None:
+        """Whatever a header says, somebody asks."""
+        self.assertTrue(self.asker(PROXY, said))

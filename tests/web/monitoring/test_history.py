@@ -1,0 +1,79 @@
+"""What is kept of charts and timeline."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.base.limits import (
+    HISTORY_ITEMS_MAX,
+    HISTORY_SAMPLES_MAX,
+    HISTORY_SECONDS_MAX,
+)
+from cartnet.web.monitoring.history import History
+from cartnet.web.monitoring.report import ClusterReport, Conservation, LoadReport
+from cartnet.web.monitoring.timeline import Timeline
+
+
+def report(at: float, value: float) -> ClusterReport:
+    load = LoadReport(requests_per_second=value, p99_ms=value)
+    return ClusterReport(at, False, "test", (), (), Conservation(), load, ())
+
+
+class HistoryTests(SynchronousTestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.mktemp())
+        self.folder.mkdir()
+
+    def start(self) -> History:
+        return History(self.folder, "80", lambda: {f"i{n}": n for n in range(20)})
+
+    def test_restart(self) -> None:
+        """A stop loses nothing, a line that is cut only itself; the gap stays one."""
+        for began in (1000, 2000):
+            history = self.start()
+            history.looked(report(began, 1))
+            history.looked(report(began + 10, 3))
+            history.close()
+            with (self.folder / "charts-80.jsonl").open("ab") as file:
+                file.write(b'\n{"at":\xff')
+
+        first, second = history.read(3000, 3000).samples
+        self.assertEqual((first.at, first.until, second.at), (1000, 1010, 2000))
+        self.assertEqual(second.values, {"requests": 2, "errors": 0, "p99": 3})
+        self.assertEqual(
+            (len(first.stock), first.stock[""]), (HISTORY_ITEMS_MAX + 1, 190)
+        )
+        self.assertEqual(history.read(3000, 1500).samples, [second])
+
+    def test_a_week(self) -> None:
+        """It comes in few samples, over renamed files, and keeps its worst moment."""
+        history = self.start()
+        for at in range(0, HISTORY_SECONDS_MAX, 30):
+            history.looked(report(at, 900 if at == 300 else 1))
+            if at == 9000:
+                (self.folder / "charts-80.jsonl").rename(
+                    self.folder / "charts-80.jsonl.1"
+                )
+        history.close()
+
+        samples = history.read(HISTORY_SECONDS_MAX, HISTORY_SECONDS_MAX).samples
+        self.assertEqual(len(samples), HISTORY_SAMPLES_MAX)
+        self.assertEqual([each.values["p99"] for each in samples[:2]], [900, 1])
+
+    def test_timeline(self) -> None:
+        """It goes on where it was."""
+        for name in ("s1r0", "s1r1"):
+            history = self.start()
+            timeline = Timeline(lambda: 5, history.events(), history.happened)
+            before = timeline.position
+            timeline.noted("died", "s1", name, "killed", "ada")
+            history.close()
+
+        events = timeline.since(0)
+        self.assertEqual(
+            [(e.id, e.replica) for e in events], [(1, "s1r0"), (2, "s1r1")]
+        )
+        self.assertEqual(timeline.since(before), events[1:])
+        self.assertEqual(history.read(10, 10).timeline, list(events))

@@ -1,0 +1,56 @@
+"""A replica's reason for not being ready reaches ``/readyz`` and ``/metrics``."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import msgspec
+from twisted.trial.unittest import SynchronousTestCase
+
+from cartnet.web.monitoring.groups import reasons_not_ready
+from cartnet.web.monitoring.report import ReplicaReport
+from tests.web.shopping import Shopping, asset_folder
+
+READ_ONLY = "the database is read-only"
+
+
+def balancer(name: str, reason: str | None, *, here: bool = False) -> ReplicaReport:
+    return ReplicaReport(name, "", "lb", "alive", not_ready=reason, here=here)
+
+
+class ReasonTests(SynchronousTestCase):
+    """Which replicas' reasons make a console not ready."""
+
+    def test_own_process(self) -> None:
+        """A replica in the console's process counts even if others are ready."""
+        replicas = [balancer("lb0", READ_ONLY, here=True), balancer("lb1", None)]
+
+        self.assertEqual(reasons_not_ready(replicas), (READ_ONLY,))
+
+    def test_other_host(self) -> None:
+        """One bad host does not take another host's console out of service."""
+        replicas = [balancer("lb0", READ_ONLY), balancer("lb1", None, here=True)]
+
+        self.assertEqual(reasons_not_ready(replicas), ())
+
+    def test_whole_group(self) -> None:
+        """If no live member is ready, their common reason is given once."""
+        dead = ReplicaReport("lb2", "", "lb", "dead")
+        replicas = [balancer("lb0", READ_ONLY), balancer("lb1", READ_ONLY), dead]
+
+        self.assertEqual(reasons_not_ready(replicas), (READ_ONLY,))
+
+    def test_readyz(self) -> None:
+        """``/readyz`` answers 503 with the reason although every group has a leader."""
+        shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.addCleanup(shopping.stop)
+        report = shopping.watched.report().addCallback(  # type: ignore[attr-defined]
+            msgspec.structs.replace, not_ready=(READ_ONLY,)
+        )
+        self.patch(shopping.watched, "report", lambda: report)
+
+        answer = shopping.ask("GET", "/readyz")
+
+        self.assertEqual(answer.refusal, (503, "unavailable"))
+        self.assertEqual(answer.json["error"]["message"], READ_ONLY)
+        self.assertEqual(answer.json["error"]["details"]["reasons"], [READ_ONLY])
