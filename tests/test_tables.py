@@ -137,9 +137,9 @@ def test_routes() -> None:
 
 
 def test_verbs() -> None:
-    """The operator's page has all admin commands."""
+    """The page of commands has all admin commands."""
     rows = ([f"`{verb.usage}`", verb.does, verb.note] for verb in VERBS.values())
-    compare("operations.md", "| command | does | note |", rows)
+    compare("commands.md", "| command | does | note |", rows)
 
 
 def test_events() -> None:

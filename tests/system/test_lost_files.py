@@ -272,7 +272,7 @@ class RepairTests(SynchronousTestCase):
         """Do what the manual says with these replicas' files."""
         cluster.stop()
         db = cluster.folder / "db"
-        manual = (TOP / "docs" / "operations.md").read_text("utf-8")
+        manual = (TOP / "docs" / "repair.md").read_text("utf-8")
         (script,) = re.findall(r"(?ms)^ +```python\n(.*?)^ +```$", manual)
         repair = [sys.executable, "-c", textwrap.dedent(script)]
         subprocess.run([*repair, *(db / f"{name}.db" for name in names)], check=True)
