@@ -217,6 +217,8 @@ def test_three_hosts(tmp_path: Path) -> None:
             buy(servers[0], f"round{number}")
             own.run(commands, 1)
             own.run(commands, 2)
+            # A handshake that began with the former files must not meet the next round.
+            restart(servers[0])
         for server in servers:
             assert "TLS:" not in server.path("/var/log/cartnet/cartnet.log").read_text()
 
