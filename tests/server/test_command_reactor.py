@@ -9,12 +9,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 AFTERWARDS = """
 import os, signal
-from cartnet.tools import reacting
+from cartnet.server import command_reactor
 
 async def tool(reactor):
     return "done"
 
-print(reacting.run(tool), flush=True)
+print(command_reactor.run(tool), flush=True)
 os.kill(os.getpid(), signal.SIGINT)
 print("goes on")
 """
@@ -22,7 +22,7 @@ print("goes on")
 MEANWHILE = """
 import os, signal
 from twisted.internet.defer import Deferred
-from cartnet.tools import reacting
+from cartnet.server import command_reactor
 
 async def tool(reactor):
     reactor.callLater(0, os.kill, os.getpid(), signal.SIGTERM)
@@ -33,7 +33,7 @@ async def tool(reactor):
         print("tidies up")
 
 try:
-    reacting.run(tool)
+    command_reactor.run(tool)
 except KeyboardInterrupt:
     print("interrupted")
 """
