@@ -19,8 +19,8 @@ from tests.released.conversation import (
 LIST_NAMES: Final = """
 import json
 from cartnet.tools.main import _parser
-from cartnet.config.sections import KEYS
-from cartnet.shop.api.admin_commands import VERBS
+from cartnet.topology.settings import KEYS
+from cartnet.wire.verbs import VERBS
 
 tools = _parser()._subparsers._group_actions[0].choices
 print(json.dumps({

@@ -19,9 +19,11 @@ from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MIN,
     USERNAME_CHARACTERS_MAX,
 )
+from cartnet.shop.api.arguments import Arguments
 from cartnet.shop.api.responses import PricedCart, PricedLine
 from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.machines.commands import Shortage
+from cartnet.shop.machines.results import Contact
 from cartnet.web.files.order_export import DECIMALS, FILTERS, SEPARATORS
 from cartnet.web.files.routes import FILE_ROUTES, FileRoute
 from cartnet.web.http.cookies import cookie_name
@@ -125,6 +127,7 @@ def document(*, secure: bool) -> dict[str, Any]:
     _, schemas = msgspec.json.schema_components(
         [*answers, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
     )
+    schemas = _with_published_names(schemas)
     paths: dict[str, dict[str, Any]] = {}
     for route in ROUTES:
         operation = _operation(route, schemas)
@@ -158,6 +161,22 @@ def document(*, secure: bool) -> dict[str, Any]:
             },
         },
     }
+
+
+def _with_published_names(schemas: dict[str, Any]) -> dict[str, Any]:
+    """Restore the released names of schemas that msgspec names after their modules.
+
+    It does so for classes that share a name. Generated clients depend on the names.
+    """
+    text = msgspec.json.encode(schemas)
+    for module, published in (
+        (Contact.__module__, "cartnet.shop.answers"),
+        (Arguments.__module__, "cartnet.wire.arguments"),
+    ):
+        text = text.replace(
+            f"{module}.Contact".encode(), f"{published}.Contact".encode()
+        )
+    return msgspec.json.decode(text, type=dict[str, Any])
 
 
 def _operation(route: Route, schemas: dict[str, Any]) -> dict[str, Any]:
