@@ -29,9 +29,15 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 import cartnet
-from cartnet.verification.simulator.cluster import SimulatedCluster
-from cartnet.verification.simulator.disk import Speed
-from cartnet.verification.simulator.network import Link
+
+try:
+    from cartnet.verification.simulator.cluster import SimulatedCluster
+    from cartnet.verification.simulator.disk import Speed
+    from cartnet.verification.simulator.network import Link
+except ModuleNotFoundError:  # The layout of releases before 0.6.0.
+    from cartnet.simulator.cluster import SimulatedCluster
+    from cartnet.simulator.disk import Speed
+    from cartnet.simulator.network import Link
 
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
@@ -67,7 +73,7 @@ def file_named(name: str) -> str:
 
 def product_file(code: CodeType) -> str:
     file = file_named(code.co_filename)
-    return "" if file.startswith("simulator/") else file
+    return "" if "simulator/" in file else file
 
 
 def callers(frame: FrameType) -> Iterator[FrameType]:
@@ -143,10 +149,10 @@ class Followed:
     def _host(self, frame: FrameType) -> str:
         """On whose behalf the simulator has called."""
         for each in callers(frame):
-            match file_named(each.f_code.co_filename):
-                case "verification/simulator/process.py":
+            match file_named(each.f_code.co_filename).removeprefix("verification/"):
+                case "simulator/process.py":
                     return self._hosts[each.f_locals["self"]]
-                case "verification/simulator/transport.py":
+                case "simulator/transport.py":
                     return str(each.f_locals["self"].local)
         return ""
 
@@ -198,7 +204,7 @@ def main() -> None:
 
         options.source = released.source()
     if options.source:
-        if not (options.source / "cartnet" / "simulator").is_dir():
+        if not (options.source / "cartnet" / "tap.py").is_file():
             parser.error(f"{options.source} is no checkout of cartnet")
         command = [sys.executable, "-P", __file__, *["--files"] * options.files]
         environment = {**os.environ, "PYTHONPATH": str(options.source)}

@@ -42,7 +42,10 @@ if {rows}:
 
 VERSIONS: Final = """
 import importlib, twisted
-from cartnet.replication.storage.database import library
+try:
+    from cartnet.replication.storage.database import library
+except ModuleNotFoundError:  # The layout of releases before 0.6.0.
+    from cartnet.storage.database import library
 sqlite = importlib.import_module(library()[0])
 print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 """

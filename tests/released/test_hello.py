@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-import sys
-import tarfile
-from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 import msgspec
@@ -13,21 +9,15 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.replication.rpc import handshake
+from cartnet.verification.simulator.release import load
+from tests.released import source
 
-SOURCE = Path(__file__).with_name("0.1.0.tar.xz")
 SECRET = b"a long random string"
 
 
 def released() -> Any:
-    """The handshake of release 0.1.0; what it imports has not changed for it since."""
-    module = ModuleType("released_hello")
-    with tarfile.open(SOURCE) as archive:
-        text = archive.extractfile("cartnet/replication/rpc/handshake.py")
-        assert text is not None
-        # Its types are looked up by the module's name.
-        sys.modules[module.__name__] = module
-        exec(compile(text.read(), "hello.py", "exec"), module.__dict__)
-    return module
+    """Return the handshake module of release 0.1.0."""
+    return load(source()).module("wire.hello")
 
 
 class ReleasedHelloTests(SynchronousTestCase):
@@ -35,7 +25,6 @@ class ReleasedHelloTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.old = released()
-        self.addCleanup(sys.modules.pop, "released_hello")
 
     def shake(self, dialer: Any, listener: Any, purpose: str) -> tuple[Any, Any, bytes]:
         """Have two releases shake hands; return whom each met, and the first answer."""

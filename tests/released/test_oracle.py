@@ -53,7 +53,7 @@ Rows = dict[str, list[Any]]
 
 
 def former(module: str) -> Any:
-    return release.load(released.source())._module(module)
+    return release.load(released.source()).module(module)
 
 
 def rows(cursor: Any, tables: list[str]) -> Rows:

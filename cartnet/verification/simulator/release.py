@@ -61,20 +61,21 @@ class Release:
         sys.meta_path.insert(0, _Finder(self._package, folder / OURS))
         for module, ours in CAUGHT:
             # Before anything else imports it from there.
-            name, place = ours.__name__, self._module(module)
+            name, place = ours.__name__, self.module(module)
             setattr(place, name, type(name, (getattr(place, name), ours), {}))
         self.newest_version: int = versions.FIRST
         if (folder / OURS / "versions.py").exists():  # Release 0.1.0 has none.
-            self.newest_version = self._module("versions").NEWEST
+            self.newest_version = self.module("versions").NEWEST
 
-    def _module(self, name: str) -> Any:
+    def module(self, name: str) -> Any:
+        """Import a module of the release by its own name, such as ``wire.hello``."""
         return import_module(f"{self._package}.{name}")
 
     def sync_error(self) -> Exception:
         """Return the exception by which this release learns that a sync failed."""
         if self.newest_version == versions.FIRST:
             return sqlite3.OperationalError("disk I/O error")
-        bases = (self._module("storage.syncs").SyncFailed, SyncFailed)
+        bases = (self.module("storage.syncs").SyncFailed, SyncFailed)
         error: Exception = type("SyncFailed", bases, {})("disk I/O error")
         return error
 
@@ -84,14 +85,14 @@ class Release:
         """Put a replica together, as :meth:`cartnet.server.roles.Replicas.make`
         does."""
         configured = self._configured(configuration)
-        plan = self._module("topology.placement").Plan(
+        plan = self.module("topology.placement").Plan(
             configured, configured.topology.names
         )
-        roles = self._module("roles")
+        roles = self.module("roles")
         replica: Replica = roles.Replicas(plan, seams, logs, hasher).make(name)
         take, decode = (
             replica.peer_message,
-            self._module("wire.messages").decode_message,
+            self.module("wire.messages").decode_message,
         )
 
         def heard(sender: str, message: PeerMessage) -> None:
@@ -117,13 +118,13 @@ class Release:
     ) -> dict[str, GroupClient]:
         """Clients of all groups, as :func:`cartnet.server.roles.group_clients` makes
         them."""
-        made: dict[str, GroupClient] = self._module("roles").group_clients(
+        made: dict[str, GroupClient] = self.module("roles").group_clients(
             self._configured(configuration), seams, host
         )
         return made
 
     def _configured(self, configuration: str) -> Any:
-        return self._module("topology.configuration").parse(configuration, "simulated")
+        return self.module("topology.configuration").parse(configuration, "simulated")
 
 
 @cache

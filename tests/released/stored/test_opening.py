@@ -57,7 +57,7 @@ def install(shop: Shop, folder: Path) -> Record:
 def released_tables() -> list[str]:
     """Ask the release for the names of its state machines' tables."""
     code = (
-        "import json; from cartnet.shop.machines.state import TABLES;"
+        "import json; from cartnet.shop.state import TABLES;"
         " print(json.dumps(list(TABLES)))"
     )
     output = subprocess.check_output([sys.executable, "-c", code], cwd=source(LATEST))
