@@ -1,4 +1,4 @@
-"""A group's objects in PostgreSQL, or in what speaks its protocol, in place of a log.
+"""Stores a group's objects in PostgreSQL instead of a replicated log.
 
 Read in this order::
 

@@ -1,4 +1,4 @@
-"""What an operator sees of a running process: its log files, terminal lines and pace.
+"""Log files, the audit log, terminal output and latency statistics.
 
 Read in this order::
 

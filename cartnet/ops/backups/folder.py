@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 CLOCK_SKEW_SECONDS_MAX: Final = 300
-"""How far ahead a file may be dated: hosts that share a folder have clock skew."""
+"""The clock skew that is tolerated between hosts that share the folder."""
 
 ABANDONED_SECONDS: Final = 24 * 3600
 """The age at which a half-written file is taken to be left by a killed process."""

@@ -23,14 +23,14 @@ UNREADABLE: Final = (
     zipfile.BadZipFile,
     zlib.error,
 )
-"""What an archive raises that is none of ours, or damaged."""
+"""The exceptions raised by reading a damaged archive, or one that is no backup."""
 
 Rows = list[tuple[str, list[list[Any]]]]
 """Rows of some tables, each table's under its name."""
 
 
 class GroupPart(msgspec.Struct, frozen=True):
-    """What a backup has of a group.
+    """One group's entry in a backup's table of contents.
 
     :ivar index: above it nothing was numbered yet.
     :ivar version: of its tables.

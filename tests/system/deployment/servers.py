@@ -18,6 +18,7 @@ from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parents[2]
 CHECKOUT = "/root/cartnet"
+"""The checkout's path on a simulated server, inside its own mount namespace."""
 RELEASED = (
     *("cartnet", "deploy", "twisted", "web_console"),
     *("cartnet.ini", "LICENSE", "pyproject.toml", "README.md", "setup.py"),
