@@ -2,8 +2,8 @@
 
 Read in this order::
 
-    workload/   simulated customers, and checks of what they saw
+    workload/   simulated customers, and checks on the responses they get
     simulator/  whole clusters on simulated time, network and disks
-    offline/    cartnet check
-    live/       cartnet check --live
+    offline/    ``cartnet check``, which examines a stopped cluster's files
+    live/       ``cartnet check --live``, which tests a running cluster
 """

@@ -1,26 +1,26 @@
-"""``cartnet check --live``: customers of a running cluster, and a verdict on it.
+"""``cartnet check --live``: runs a workload against a real cluster and checks it.
 
-The customers are :mod:`cartnet.verification.workload`'s, who shop in a corner of their
-own: with accounts, and with items that are removed in the end.
+The customers come from :mod:`cartnet.verification.workload`. They use only their own
+accounts and items, and the items are removed at the end.
 
 Read in this order::
 
-    options.py         what can be asked for
-    command.py         from the command line to the exit status
-    observations.py    all that a run has seen
-    findings.py        every broken check is kept
-    output.py          a file is whole, or as it was
-    run.py             one run, from the first login to the last look
-    client_context.py  where customers are
-    observer.py        who leads, as every replica says itself
-    chaos.py           faults through the admin line
-    final_checks.py    what must come to pass in the end, and cleaning up
-    judge.py           the verdict: a line a guarantee
-    ledger.py          what the last look must show
-    figures.py         counts and latencies
-    outages.py         for how long each group answered nobody
-    history_file.py    the recorded history
-    page.py            the report for a browser
-    style.py           how that looks
-    timeline.py        its picture: who did what, when
+    options.py       the command-line options
+    command.py       the entry point, from options to exit status
+    observations.py  everything that a run records
+    findings.py      collects violations without stopping the run
+    output.py        writes output files atomically
+    run.py           one run, from the first login to the final reads
+    hosts.py         creates the customers' connections to the cluster
+    observer.py      polls replicas for their role and digest
+    chaos.py         injects faults through the admin line
+    final_checks.py  the liveness checks, final reads and clean-up
+    evaluation.py    turns the observations into a report
+    end_state.py     checks the final orders and stock against the history
+    statistics.py    call counts and latencies
+    outages.py       how long each group was unresponsive
+    history_file.py  writes the history as JSON lines
+    page.py          the HTML report
+    style.py         the HTML report's style sheet
+    timeline.py      the HTML report's SVG timeline
 """

@@ -1,4 +1,4 @@
-"""Faults through the admin line: one replica at a time, and each of them ends."""
+"""Injects faults through the admin line, one replica at a time, and undoes each."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group
 
 MEMBERS_MIN: Final = 3
-"""A smaller group would be without a majority."""
+"""A smaller group would lose its majority with one replica down."""
 
 CALM_SECONDS: Final = (1.0, 3.0)
 FAULT_SECONDS: Final = (0.5, 4.0)
@@ -36,7 +36,7 @@ POLL_SECONDS: Final = 0.1
 
 
 class Door(Protocol):
-    """What reaches the processes of a group's replicas."""
+    """A client that can call the process of any replica in a group."""
 
     async def call_member(
         self, name: str, call: str, args: dict[str, Any], /, *, timeout: float
@@ -45,7 +45,7 @@ class Door(Protocol):
 
 @dataclass(frozen=True)
 class Kind:
-    """A fault, by the admin commands that begin and end it."""
+    """A kind of fault, given as the admin commands that start and end it."""
 
     begin: str
     end: str | None
@@ -58,15 +58,17 @@ KINDS: Final = (
     Kind("transfer", None),
 )
 RESTART: Final = Kind("restart", None)
-"""In place of a kill, where only the replica's own process could start it again."""
+"""Replaces a kill when the replica is alone in its process, so nothing could start it
+again.
+"""
 
 
 Undone: TypeAlias = Literal["done", "needless", "failed"]
-"""What came of a fault's end; it is needless where there is no fault any more."""
+"""The result of undoing a fault. ``needless`` means that the fault was not active."""
 
 
 class Chaos:
-    """Strikes until it is told to stop."""
+    """Injects random faults into a running cluster until it is stopped."""
 
     def __init__(
         self,
@@ -77,10 +79,9 @@ class Chaos:
         leader: Callable[[str], str | None],
         seen: Seen,
     ) -> None:
-        """
-        :param doors: a client of every group that may supervise.
-        :param leader: who led a group last.
-        :raises CannotCheck: it is not allowed here.
+        """:param clients: a client with supervisor rights for each group.
+        :param leader: returns the last known leader of a group.
+        :raises CannotCheck: the configuration does not allow faults.
         """
         if not configuration.chaos or configuration.admin_listen is None:
             raise CannotCheck(
@@ -106,9 +107,9 @@ class Chaos:
             )
 
     async def try_out(self) -> None:
-        """See whether the admin line does what it is told.
+        """Check that the admin line is reachable and accepts fault commands.
 
-        :raises CannotCheck: it does not.
+        :raises CannotCheck: it is unreachable, or faults are switched off.
         """
         try:
             await self._command("heal")
@@ -122,11 +123,11 @@ class Chaos:
             raise CannotCheck(f"--chaos: {error}") from None
 
     def stop(self) -> None:
-        """End the fault in hand, and begin no other."""
+        """Undo the current fault and inject no more."""
         self._stopping = True
 
     async def rage(self) -> None:
-        """Strike again and again; returns once all is undone."""
+        """Inject faults until :meth:`stop` is called and the last fault is undone."""
         while not self._stopping:
             await self._pause(self._random.uniform(*CALM_SECONDS))
             if not self._stopping:
@@ -157,10 +158,10 @@ class Chaos:
             await self._command(*words)
         except Refused as refused:
             if refused.code not in OUTCOME_UNKNOWN:
-                return  # It leads already, or is not alive.
+                return  # The replica is already the leader, or is not running.
             is_certain = False
         except ToolError:
-            is_certain = False  # Nobody knows what came of it.
+            is_certain = False  # The command may or may not have been executed.
         else:
             is_certain = True
             self._struck(fault)
@@ -180,12 +181,12 @@ class Chaos:
             fault.until = self._seams.clock.seconds()
 
     def _struck(self, fault: Fault) -> None:
-        """Keep and count a fault that there has been for certain."""
+        """Record a fault that is known to have happened."""
         self._seen.faults.append(fault)
         self._seen.findings.faults[fault.kind] += 1
 
     async def _undo(self, command: str, victim: str) -> Undone:
-        """See to it that a replica is as it was before."""
+        """Retry the command that ends a fault until it succeeds or time runs out."""
         clock = self._seams.clock
         end = clock.seconds() + UNDOING_SECONDS_MAX
         while clock.seconds() < end:
@@ -193,7 +194,7 @@ class Chaos:
                 await self._command(command, victim)
             except Refused as refused:
                 if refused.code == "conflict":
-                    return "needless"  # It has never begun, or has ended.
+                    return "needless"  # The fault never started, or has already ended.
             except ToolError:
                 pass
             else:
@@ -202,7 +203,7 @@ class Chaos:
         return "failed"
 
     async def _is_hosted(self, name: str) -> bool:
-        """Whether its process runs other replicas too, and so outlives it."""
+        """Return whether a replica shares its process with other replicas."""
         asked = {"command": "status", "replica": name}
         topology = self._configuration.topology
         for other in topology.names:
@@ -222,10 +223,10 @@ class Chaos:
             await deferLater(clock, POLL_SECONDS)
 
     async def _command(self, *words: str) -> None:
-        """Do one admin command.
+        """Run one admin command.
 
-        :raises Refused: the cluster's refusal.
-        :raises ToolError: no answer.
+        :raises Refused: the cluster rejected the command.
+        :raises ToolError: there was no response.
         """
         run: Callable[..., Any] = ctl.run
         reply, done = await self._seams.in_thread(

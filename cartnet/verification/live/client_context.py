@@ -1,5 +1,4 @@
-"""Where customers of a real cluster are: all in this process, each with clients of its
-own."""
+"""Connects the workload to a real cluster."""
 
 from __future__ import annotations
 
@@ -25,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Place:
-    """Hosts of a crowd (:class:`cartnet.verification.workload.workload.Hosts`)."""
+    """A ``HostProvider`` whose hosts are separate clients in this process."""
 
     def __init__(
         self, configuration: Configuration, seams: Seams, seed: int, book: Book
@@ -38,19 +37,19 @@ class Place:
         self._finding = Finding(book, self.clients("members"), seams.clock)
 
     def start(self) -> None:
-        """Follow the groups' members from now on."""
+        """Start tracking the members of each group."""
         if self._configuration.engine is None:
             self._finding.start()
 
     def clients(self, host: str, purpose: Purpose = "client") -> dict[str, GroupClient]:
-        """Clients of all groups, by the groups' names."""
+        """Return a host's client for each group, by group name."""
         known = self._clients.get((host, purpose))
         if known is None:
             known = group_clients(
                 self._configuration, self._seams, f"check {host}", purpose, self._book
             )
             if self._configuration.engine is not None:
-                # Nobody else answers for the other groups.
+                # On PostgreSQL, the balancers handle the calls of all groups.
                 balancers = self._configuration.topology.balancers.name
                 known = dict.fromkeys(known, known[balancers])
             self._clients[host, purpose] = known
@@ -63,7 +62,7 @@ class Place:
         return Random(f"{self._seed} {purpose}")
 
     async def is_refused(self, addresses: Iterable[str]) -> bool:
-        """Whether nobody listens at any of these."""
+        """Return whether every one of the addresses refuses connections."""
         for address in addresses:
             endpoint = self._seams.network.client(address)
             try:
@@ -71,14 +70,14 @@ class Place:
             except error.ConnectionRefusedError:
                 continue
             except (error.ConnectError, OSError):
-                return False  # Nobody knows.
+                return False  # Another error does not prove that nothing is listening.
             assert connected.transport is not None
             connected.transport.loseConnection()
             return False
         return True
 
     def stop(self) -> None:
-        """Hang up, for good."""
+        """Close all connections and stop reconnecting."""
         self._finding.stop()
         for clients in self._clients.values():
             for client in clients.values():

@@ -1,4 +1,4 @@
-"""``cartnet check --live``, from the command line to the exit status."""
+"""The entry point of ``cartnet check --live``."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ def run(
     history_path: Path | None,
     progress: Progress,
 ) -> int:
-    """Run customers against a cluster; print the verdict and give the exit status.
+    """Run the live check, print its report and return the exit status.
 
-    :raises ToolError: it could not be checked.
+    :raises ToolError: the cluster could not be checked.
     """
 
     async def live(reactor: Any) -> Seen:
@@ -48,7 +48,7 @@ def run(
 
 
 def conclude(seen: Seen, output: Output | None, progress: Progress) -> int:
-    """Print the verdict on a run; give the exit status."""
+    """Print the report, write its HTML version if requested, and return the status."""
     progress("looking for an order of what happened")
     report = judge(seen)
     progress("")

@@ -1,4 +1,4 @@
-"""How often, and how fast: counts and latencies of a run."""
+"""The call counts and latencies of a live check."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ ENDINGS: Final = ("ok", "refused", "nothing", "unknown")
 
 @dataclass(frozen=True)
 class Row:
-    """One kind of call.
+    """The outcomes and latencies of one call name.
 
-    :ivar seconds: how long those that were done took, shortest first.
+    :ivar seconds: the latencies of the operations that got a final response, ascending.
     """
 
     call: str
@@ -25,14 +25,14 @@ class Row:
     seconds: tuple[float, ...]
 
     def quantile(self, q: float) -> float | None:
-        """Seconds within which a share ``q`` of the calls was answered."""
+        """Return the latency at quantile ``q`` in seconds, or None without samples."""
         if not self.seconds:
             return None
         return self.seconds[min(int(q * len(self.seconds)), len(self.seconds) - 1)]
 
 
 def rows(operations: Sequence[Operation]) -> list[Row]:
-    """A row a call, and one of all."""
+    """Return the statistics for each call name, followed by the total."""
     kinds: dict[str, list[Operation]] = defaultdict(list)
     for each in operations:
         kinds[each.call].append(each)

@@ -1,4 +1,4 @@
-"""Peace: what must come to pass once nobody shops any more, and the last look."""
+"""The last phase of a live check: liveness checks, final reads and clean-up."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.workload import Crowd
 
 ENDING_SECONDS_MAX: Final = 60.0
-"""For all that must come to pass once the customers were told to stop."""
+"""The time allowed for all liveness checks, counted from when customers are stopped."""
 
 HURRIED_SECONDS_MAX: Final = 5.0
-"""The same, where somebody has lost patience."""
+"""The shorter time allowed if the run was interrupted."""
 
 CLEANING_SECONDS_MAX: Final = 20.0
 POLL_SECONDS: Final = 0.05
@@ -39,7 +39,7 @@ CAUGHT_UP: Final = "feeds show what is in stock"
 
 
 class Ending:
-    """The end of a run, step by step."""
+    """Stops the workload, waits for the cluster to settle, and cleans up."""
 
     def __init__(self, crowd: Crowd, clock: IReactorTime, seen: Seen) -> None:
         self._crowd = crowd
@@ -48,7 +48,7 @@ class Ending:
         self._since = 0.0
 
     async def settle(self) -> None:
-        """Wait for what must come to pass, and note how long each thing took."""
+        """Wait for each liveness condition in turn, and record how long it took."""
         crowd, seen = self._crowd, self._seen
         self._since = self._clock.seconds()
         crowd.stop()
@@ -77,7 +77,7 @@ class Ending:
 
     @property
     def _left(self) -> float:
-        """Seconds that are left for all of it."""
+        """The seconds left until the deadline for all conditions."""
         hurried = self._seen.interrupted
         most = HURRIED_SECONDS_MAX if hurried else ENDING_SECONDS_MAX
         return self._since + most - self._clock.seconds()
@@ -92,8 +92,10 @@ class Ending:
         return ", ".join(missing) or None
 
     async def _name_those_that_fail(self) -> None:
-        """Where a group takes no write, those after it have not been asked for one: say
-        which of them take one now."""
+        """Find out exactly which groups reject writes.
+
+        The prober stops at the first failing group, so write to all the others now.
+        """
         crowd, item = self._crowd, self._seen.share.items[0]
         writes: dict[str, Coroutine[Any, Any, Operation]] = {}
         if crowd.operator.session is not None:
@@ -131,7 +133,7 @@ class Ending:
         number = count(len(unknown), "operation")
         return f"{number}, such as {told(unknown[0])}"
 
-    # --- The last look ---------------------------------------------------------------
+    # --- Final reads -----------------------------------------------------------------
 
     async def _await_orders(self) -> None:
         """Read every user's orders until none is pending."""
@@ -165,7 +167,7 @@ class Ending:
         ]
 
     async def _look_at_carts(self) -> None:
-        """What was acknowledged and nobody has seen since is seen now, or missed."""
+        """Read every cart once more, to detect a lost final write."""
         for device in self._crowd.devices:
             if device.session is not None:
                 look = device.do(device.user, "get_cart", insist=True)
@@ -182,7 +184,7 @@ class Ending:
 
     def _behind(self) -> str | None:
         if self._seen.stock is None:
-            return None  # What they should show is not known.
+            return None  # The final stock is unknown, so there is nothing to compare.
         for watcher in self._seen.watchers:
             table = watcher.states[-1][1] if watcher.states else {}
             shown = {item: stock for item, (_, stock) in table.items()}
@@ -191,10 +193,10 @@ class Ending:
                 return f"{watcher.name} shows {told}; in stock are {there}"
         return None
 
-    # --- Leaving ---------------------------------------------------------------------
+    # --- Clean-up --------------------------------------------------------------------
 
     async def clean_up(self) -> None:
-        """Remove the items that were put in, empty the carts, and end the sessions."""
+        """Remove this run's items, empty its carts and log out of its sessions."""
         operator, seen = self._crowd.operator, self._seen
         end = self._clock.seconds() + CLEANING_SECONDS_MAX
         for item in seen.share.items if operator.session is not None else ():
@@ -213,7 +215,7 @@ class Ending:
                 await self._within(end - self._clock.seconds(), caller.log_out())
 
     async def _within(self, seconds: float, work: Coroutine[Any, Any, Any]) -> Any:
-        """What came of it; None where it took too long or was refused."""
+        """Return the result of ``work``, or None if it timed out or was rejected."""
         doing = Deferred.fromCoroutine(work)
         try:
             return await doing.addTimeout(max(0.1, seconds), self._clock)
@@ -227,7 +229,7 @@ def _stocks(stock: Mapping[str, int]) -> str:
 
 
 async def orders_of(device: Device) -> list[Any] | None:
-    """All orders of a device's user, newest first; None where they cannot be had."""
+    """Return all orders of a device's user, newest first, or None on failure."""
     orders: list[Any] = []
     args: dict[str, Any] = {"limit": 1000}
     while True:

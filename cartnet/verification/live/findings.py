@@ -1,4 +1,4 @@
-"""What a run finds: every broken check is kept, and the run goes on."""
+"""Collects the violations that a live check finds, without stopping the run."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from cartnet.verification.workload.history import Operation
 
 @dataclass
 class Violation:
-    """A check that did not hold.
+    """A failed check.
 
-    :ivar check: which one; it begins with its guarantee.
-    :ivar operations: what it is about, as far as it is about operations.
+    :ivar check: the check's name, which starts with the id of its guarantee.
+    :ivar operations: the operations involved, if any.
     """
 
     check: str
@@ -30,10 +30,10 @@ class Violation:
 
 @dataclass
 class Findings(Tally):
-    """A tally that does not stop at the first broken check.
+    """A tally that records failed checks instead of raising.
 
-    :ivar violations: the first of them.
-    :ivar broken: how many there were.
+    :ivar violations: the first ``LIVE_VIOLATIONS_MAX`` violations.
+    :ivar violation_count: the total number of violations.
     """
 
     violations: list[Violation] = field(default_factory=list)
@@ -41,7 +41,7 @@ class Findings(Tally):
 
     @override
     def require(self, check: str, holds: object, *about: object) -> None:
-        """Make a check; nothing is raised where it does not hold."""
+        """Count a check, and record a violation unless ``holds`` is true."""
         self.checks[check] += 1
         if holds:
             return
@@ -52,23 +52,24 @@ class Findings(Tally):
             self.violations.append(Violation(check, what, operations))
 
     def made(self, *names: str) -> int:
-        """How many checks were made whose name begins with one of these."""
+        """Return how many checks ran whose name starts with one of ``prefixes``."""
         return sum(n for name, n in self.checks.items() if name.startswith(names))
 
 
 def told(about: object) -> str:
-    """What a finding is about, for people."""
+    """Format one part of a violation's message."""
     if not isinstance(about, Operation) or about.refused is None:
         return str(about)
     if about.ending != "unknown":
         return str(about)
-    # That nothing was done is said of the last sending: an earlier one may have been.
+    # Omit the error's message: it may claim that nothing was done, which is only true
+    # of the last attempt.
     sendings = "once" if about.sendings == 1 else f"{about.sendings} times"
     last = f"sent {sendings}, in the end {about.refused.code}"
     return f"{replace(about, refused=None)} {last}"
 
 
 def shown(answer: Any) -> str:
-    """An order, for people."""
+    """Format an order for a message."""
     lines = ", ".join(f"{e['item']} {e['quantity']}" for e in answer["lines"])
     return f"order {answer['id']} ({lines})"

@@ -1,4 +1,4 @@
-"""The recorded history: one JSON object an operation, without passwords and tokens."""
+"""Writes the history as one JSON object per operation, without passwords or tokens."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ if TYPE_CHECKING:
 
 
 def write(seen: Seen, file: TextIO) -> None:
-    """Write all operations, in the order of their calls."""
+    """Write all operations in order of invocation."""
     for each in seen.operations:
         file.write(msgspec.json.encode(record(seen, each)).decode() + "\n")
 
 
 def record(seen: Seen, operation: Operation) -> dict[str, Any]:
-    """An operation as it is written down.
+    """Convert an operation to its JSON object.
 
-    ``invoked`` and ``returned`` are places in the one order of all calls and returns,
-    ``called`` and ``ended`` seconds since the customers began.
+    ``invoked`` and ``returned`` are logical times. ``called`` and ``ended`` are seconds
+    since the workload started.
     """
     refused = operation.refused
     told: dict[str, Any] = {
@@ -54,7 +54,7 @@ def record(seen: Seen, operation: Operation) -> dict[str, Any]:
 
 
 def arguments(seen: Seen, operation: Operation) -> dict[str, Any]:
-    """What was asked for; of a password, whose it was."""
+    """Return an operation's arguments, with the secret part of any password removed."""
     args = dict(operation.args)
     if "password" in args:
         own = operation.user != "operator"

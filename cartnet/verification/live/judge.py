@@ -1,4 +1,4 @@
-"""The verdict on a run: a line a guarantee, as ``cartnet check`` has it."""
+"""Turns the observations of a live check into a report with one line per guarantee."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ TITLES: Final = {
     "L1": "serves",
     "feeds": "whole, in order",
 }
-"""What customers and statuses can show: logs are in the files alone."""
+"""The guarantees that a live check covers. Log matching (S3) needs the files."""
 
 CHAPTERS: Final = {
     "A": "S10",
@@ -38,15 +38,15 @@ CHAPTERS: Final = {
     "O": "S8",
     "R": "S5",
 }
-"""Where checks are told that name no guarantee, but an invariant, by its letter."""
+"""The report section for checks that are named after an invariant, by its letter."""
 
 _ENTANGLED: Final = "histories too entangled to order"
 
 
 def judge(seen: Seen) -> Report:
-    """Hold all that was seen against the guarantees."""
+    """Run all checks on the observations and return the report."""
     report = Report(titles=TITLES, unseen="nothing that this run could show")
-    # The last looks first: what the searches need to know comes out of them.
+    # Check the final orders first: the linearizability search needs their steps.
     unheard = ledger.check_orders(seen)
     ledger.check_stock(seen)
     ledger.check_homes(seen)
@@ -63,14 +63,14 @@ def judge(seen: Seen) -> Report:
     _liveness(seen, report)
     report.heading = _heading(seen)
     for chapter in report.chapters.values():
-        # Accounts stay behind: their passwords are nobody's to read.
+        # The accounts outlive the run, so keep their passwords out of the report.
         for lines in (chapter.wrong, chapter.notes):
             lines[:] = [each.replace(seen.share.secret, "") for each in lines]
     return report
 
 
 def guarantee_of(check: str) -> str:
-    """Which guarantee a check is about, by what its name begins with."""
+    """Return the report section for a check, based on the start of its name."""
     first = check.split()[0]
     return first if first in TITLES else CHAPTERS[first[0]]
 
@@ -98,7 +98,7 @@ def _heading(seen: Seen) -> str:
 
 
 def _look(seen: Seen, report: Report) -> None:
-    """Say what was looked at."""
+    """Describe in each section how much was checked."""
 
     def say(name: str, *parts: str) -> None:
         report[name].looked_at = ", ".join(parts)
@@ -128,7 +128,7 @@ def _look(seen: Seen, report: Report) -> None:
         say("S7", ledger.stock_told(seen))
     if seen.orders:
         say("S8", f"{placed} of {len(seen.orders)} users")
-        # Those of carts and of the inventory are looked at under S5.
+        # Rejected cart and inventory calls are covered by S5.
         refused = [e for e in seen.operations if _is_refused_checkout(seen, e)]
         none = "" if report["S10"].wrong else "none of them by "
         say("S10", placed, f"{none}{count(len(refused), 'refused checkout')}")
@@ -184,7 +184,7 @@ def _liveness(seen: Seen, report: Report) -> None:
         if seen.awaited.get(what, 0.0) is not None:
             continue
         told = f"not within {seconds_max:g} s: {what}; {seen.missing[what]}"
-        # Where nobody's orders are known S8 is not seen, and neither kept nor broken.
+        # If no orders could be read, S8 was not checked, so report this under L1.
         places = {PLACED: "S8" if seen.orders else "L1", CAUGHT_UP: "feeds"}
         where = places.get(what, "L1")
         wrong = report[where].notes if seen.interrupted else report[where].wrong

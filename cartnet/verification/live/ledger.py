@@ -1,4 +1,4 @@
-"""What the last look must show: orders, stock, homes; and what was seen meanwhile."""
+"""Checks the final orders and stock, and other observations, against the history."""
 
 from __future__ import annotations
 
@@ -19,9 +19,11 @@ if TYPE_CHECKING:
 
 
 def check_orders(seen: Seen) -> list[Timed]:
-    """S1, S8, S10: the orders are those that were acknowledged, and no others.
+    """Check that the final orders are exactly the acknowledged ones (S1, S8, S10).
 
-    :return: those that nobody has heard of, but that may have been placed.
+    A checkout with an unknown outcome may account for one more order.
+
+    :return: the sales and restocks that no response showed, as inventory steps.
     """
     require = seen.findings.require
     told: dict[str, Operation] = {}
@@ -72,14 +74,14 @@ def check_orders(seen: Seen) -> list[Timed]:
 
 
 def _returned(order: Any, checkout: Operation | None) -> Timed:
-    """The stock of a cancelled order went back, some time after it was bought."""
+    """Return the restock of a cancelled order, at any time after its checkout began."""
     lines = [(line["item"], line["quantity"]) for line in order["lines"]]
     invoked = 0 if checkout is None else checkout.invoked
     return Timed(models.returns(lines), invoked, None, f"{shown(order)} was cancelled")
 
 
 def check_stock(seen: Seen) -> None:
-    """S7: what the operator has given is in stock or sold."""
+    """Check that all stock the operator supplied is either in stock or sold (S7)."""
     if seen.stock is None or not _is_certain(seen):
         return
     given, sold = _given(seen), _sold(seen)
@@ -95,7 +97,7 @@ def check_stock(seen: Seen) -> None:
 
 
 def stock_told(seen: Seen) -> str:
-    """The sums, for people."""
+    """Format the stock balance of each counted item."""
     given, sold = _given(seen), _sold(seen)
     stock = seen.stock or {}
     return ", ".join(
@@ -105,7 +107,7 @@ def stock_told(seen: Seen) -> str:
 
 
 def _is_certain(seen: Seen) -> bool:
-    """Whether it is known what was given, and to whom all was sold."""
+    """Return whether all stock changes and all sales are known for certain."""
     for each in seen.operations:
         given = each.call in ("put_item", "update_inventory") and not each.again
         if given and each.ending == "unknown":
@@ -137,7 +139,7 @@ def _sold(seen: Seen) -> Counter[str]:
 
 
 def check_homes(seen: Seen) -> None:
-    """S9: a username is on one shard, whoever says so."""
+    """Check that all responses put each username on the same shard (S9)."""
     users = dict.fromkeys(each.user for each in seen.operations)
     for user in users:
         if user in ("", "operator"):
@@ -153,7 +155,7 @@ def check_homes(seen: Seen) -> None:
 
 
 def check_sessions(seen: Seen) -> None:
-    """S1: the operator's session is known all the time; devices see to their own."""
+    """Check that the operator's session stayed valid (S1). Devices check their own."""
     for each in seen.operations:
         if each.user != "operator" or each.call == "login" or each.ending == "unknown":
             continue
@@ -166,7 +168,7 @@ def check_sessions(seen: Seen) -> None:
 
 
 def check_terms(seen: Seen) -> None:
-    """S2 and S4: of each term one leader, of each index one digest."""
+    """Check for one leader per term (S2) and one digest per index (S4)."""
     for (group, term), leaders in seen.leaders.items():
         seen.findings.require(
             "S2 R1 a term has one leader",
@@ -185,7 +187,7 @@ def check_terms(seen: Seen) -> None:
 
 
 def check_feeds(seen: Seen) -> None:
-    """F3: whoever shows the inventory at a revision shows the same."""
+    """Check that all reads and feeds agree on the items at each revision (F3)."""
     tables: dict[int, tuple[Any, object]] = {}
 
     def compare(revision: int, table: Any, source: object) -> None:
@@ -211,7 +213,7 @@ def check_feeds(seen: Seen) -> None:
 
 
 def check_revisions(seen: Seen) -> None:
-    """S5: who asks later is shown no older revision, whatever others change."""
+    """Check that a later inventory read never returns an older revision (S5)."""
     moments: list[tuple[int, int, Operation]] = []
     for each in _reads(seen):
         if each.stale:
@@ -236,6 +238,6 @@ def check_revisions(seen: Seen) -> None:
 
 
 def _reads(seen: Seen) -> list[Operation]:
-    """What showed the inventory, with its revision."""
+    """Return the operations whose response has the inventory and its revision."""
     parts = {"revision", "items"}
     return [e for e in seen.operations if e.ending == "ok" and parts <= {*e.answer}]

@@ -1,4 +1,4 @@
-"""All that a run has seen, for its verdict."""
+"""Everything that a live check records for its report."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 @dataclass
 class Office:
-    """A replica that said that it leads, first and last."""
+    """A period during which a replica reported that it was the leader."""
 
     group: str
     leader: str
@@ -29,7 +29,7 @@ class Office:
 
 @dataclass
 class Fault:
-    """What was done to a replica, and when that ended."""
+    """A fault that was injected into a replica, with its start and end time."""
 
     kind: str
     replica: str
@@ -39,23 +39,25 @@ class Fault:
 
 @dataclass
 class Seen:
-    """One run, in seconds of this process's monotonic clock.
+    """The observations of one run. Times are seconds on this process's monotonic clock.
 
     :ivar groups: the names of the cluster's groups.
-    :ivar share: what of the shop was used.
-    :ivar started: when, by the wall clock, for people.
-    :ivar began: when customers began, ``stopped`` when they were asked to stop.
-    :ivar offices: who led, oldest first.
-    :ivar leaders: who said to lead which group in which term.
-    :ivar digests: of replicas' tables, by group, index and replica.
-    :ivar orders: what each user's list showed in the end, where it could be had.
-    :ivar stock: of the share's items in the end, if it could be had.
-    :ivar awaited: how long what must come to pass in the end took, None for too long.
-    :ivar missing: what was still missing of those.
-    :ivar failures: of customers, by answers that they could not understand.
-    :ivar unused: groups that nobody's account lived on.
-    :ivar left: what could not be cleaned up.
-    :ivar interrupted: it was ended before its time.
+    :ivar scope: the accounts and items that the run used.
+    :ivar started: the wall clock start time, formatted for display.
+    :ivar began: when the workload started; ``stopped`` is when it was asked to stop.
+    :ivar leader_periods: the observed leaders, oldest first.
+    :ivar leaders: the replicas that claimed leadership, by group and term.
+    :ivar digests: each replica's table digest, by group and index.
+    :ivar orders: each user's final orders, for the users whose orders could be read.
+    :ivar stock: the final stock of the run's items, or None if it could not be read.
+    :ivar awaited: the seconds that each liveness condition took, or None if it timed
+        out.
+    :ivar missing: what was still unmet, for each condition that timed out.
+    :ivar failures: tracebacks of customers that crashed, such as on a malformed
+        response.
+    :ivar unused: the shards on which none of the run's accounts was placed.
+    :ivar leftovers: descriptions of anything that could not be cleaned up.
+    :ivar interrupted: whether a signal ended the run early.
     """
 
     options: Options
@@ -87,15 +89,15 @@ class Seen:
         return self.history.operations
 
     def short(self, name: str) -> str:
-        """A name without the run's prefix."""
+        """Strip the run's prefix from a name."""
         return name.removeprefix(self.share.prefix)
 
     def shard(self, user: str) -> str | None:
-        """Where a user lives, by a session that was given."""
+        """Return a user's shard, or None if no response has named it."""
         return next((home for home in self.homes(user)), None)
 
     def homes(self, user: str) -> list[str]:
-        """Every shard that was ever said to be a user's, in the order heard."""
+        """Return every shard that a response has named for a user, in order."""
         found: dict[str, None] = {}
         for each in self.operations:
             if each.user != user or each.ending != "ok":

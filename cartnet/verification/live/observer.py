@@ -1,4 +1,4 @@
-"""Who leads, as every replica says itself."""
+"""Polls the replicas of a running cluster for their role, term and digest."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ POLL_SECONDS: Final = 0.25
 ANSWER_SECONDS_MAX: Final = 1.0
 
 SILENCE_SECONDS_MAX: Final = 1.5
-"""A leader that is silent for longer is not taken to have led meanwhile."""
+"""If a leader does not respond for longer than this, its period is split in two."""
 
 
 class Observer:
-    """Asks every replica for its heartbeat, again and again."""
+    """Polls every replica's heartbeat and records which one leads each group."""
 
     def __init__(
         self, clients: Mapping[str, GroupClient], clock: IReactorTime, seen: Seen
@@ -46,7 +46,7 @@ class Observer:
             self._polling.stop()
 
     def leader(self, group: str) -> str | None:
-        """Who led a group last."""
+        """Return the last known leader of a group."""
         led = [each for each in self._seen.offices if each.group == group]
         return led[-1].leader if led else None
 
@@ -63,14 +63,14 @@ class Observer:
                 name, "heartbeat", timeout=ANSWER_SECONDS_MAX
             )
         except Refused:
-            return  # Dead, hung or cut off.
+            return  # The replica is dead, paused or unreachable.
         finally:
             self._asked.discard(name)
         beat: Any = msgspec.json.decode(raw)
         self.heard(client.group.name, name, beat["role"], beat["term"])
 
     def heard(self, group: str, name: str, role: str, term: int) -> None:
-        """Note one heartbeat."""
+        """Record one heartbeat response."""
         self._seen.heartbeats += 1
         if role != "leader":
             return
@@ -84,7 +84,7 @@ class Observer:
             self._seen.offices.append(Office(group, name, term, now, now))
 
     async def compare(self) -> None:
-        """Note the newest digest of every replica's tables."""
+        """Record the latest table digest of every replica."""
         await gatherResults(
             [
                 Deferred.fromCoroutine(self._digest(client, name))

@@ -1,4 +1,4 @@
-"""What can be asked of a live check; apart, since the check itself loads slowly."""
+"""The options of ``check --live``, in a module that is quick to import."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ violation, but all must have their answers within a minute of the end.
 """
 
 SEED_MAX: Final = 9_999_999_999
-"""The time in seconds is a seed, too."""
+"""Large enough for a Unix timestamp to be used as a seed."""
 
 
 @dataclass(frozen=True)
 class Options:
-    """What was asked for.
+    """The settings of a live check.
 
-    :ivar seconds: how long customers shop.
-    :ivar seed: draws what they wish for.
+    :ivar seconds: how long the workload runs.
+    :ivar seed: the seed for the customers' random choices.
     :ivar chaos: whether faults are injected.
     """
 
@@ -46,7 +46,7 @@ class Options:
 
 
 def add_options(tool: argparse.ArgumentParser) -> None:
-    """Add ``--live``, and what means nothing without it."""
+    """Add ``--live`` and the options that require it."""
     tool.add_argument(
         "--live", action="store_true", help="check the running cluster, with customers"
     )
@@ -93,7 +93,7 @@ def options(parsed: argparse.Namespace) -> Options:
 
 
 def misuse(parsed: argparse.Namespace) -> str | None:
-    """What is wrong with the options together, or None."""
+    """Return an error message if the options conflict, or None."""
     if not parsed.live:
         for name in (
             "seconds",

@@ -1,4 +1,4 @@
-"""For how long each group answered nobody of those who waited for it."""
+"""Measures how long each group left all waiting customers without a response."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.history import Operation
 
 PERHAPS_OF_ITEMS: Final = frozenset({"add_to_cart", "set_quantity"})
-"""Balancers ask the inventory first where they do not know the item."""
+"""For these calls, a balancer consults the inventory if it does not know the item."""
 
 
 @dataclass(frozen=True)
 class Wait:
-    """An operation under way.
+    """The time that one operation spent waiting for a response.
 
-    :ivar needs: the groups that it certainly waits for.
-    :ivar may_need: those that it may wait for.
+    :ivar needs: the groups that it definitely waited for.
+    :ivar may_need: the groups that it possibly waited for, including ``needs``.
     """
 
     called: float
@@ -34,7 +34,7 @@ class Wait:
 
 @dataclass(frozen=True)
 class Silence:
-    """From when somebody waits for a group to its next answer to anybody."""
+    """A period from the first waiting operation to a group's next response."""
 
     since: float
     until: float
@@ -42,15 +42,15 @@ class Silence:
 
 
 class Outages:
-    """How groups were waited for, from when customers begin until all have ended.
+    """The longest outage of each group during a run.
 
-    A group is silent while somebody waits for it and it answers nobody: whom nobody
-    asks owes no answer, and a silence goes on when customers are told to stop.
+    A group is out while some operation waits for it and it responds to none. Idle time
+    does not count. An outage can extend past the time when customers are stopped.
 
-    :ivar longest: how long each group's longest silence was, in seconds, and when it
-        began; of groups alone that have answered.
-    :ivar asked: the groups that somebody has certainly waited for.
-    :ivar unplaced: how many unanswered calls waited for a shard that is not known.
+    :ivar longest: the duration and start time of the longest outage, for each group
+        that responded at least once.
+    :ivar called_groups: the groups that some operation definitely waited for.
+    :ivar unknown_shard_calls: the number of unanswered calls whose shard is unknown.
     """
 
     def __init__(self, seen: Seen) -> None:
@@ -59,7 +59,7 @@ class Outages:
         homes: dict[str, str | None] = {}
         self.unplaced = 0
         for each in seen.operations:
-            # Who may be answered with what is old may be answered by anybody.
+            # Skip stale reads: any replica can serve them, even without a majority.
             if each.stale or (each.ended is not None and each.ended <= seen.began):
                 continue
             if each.user not in homes:
@@ -72,7 +72,7 @@ class Outages:
                     answers[group].append(each.ended)
             if home is None and each.user not in ("", "operator"):
                 self.unplaced += not answered
-                continue  # It may be any shard that keeps it waiting.
+                continue  # Any shard could be the cause of this wait.
             ended = inf if each.ended is None else each.ended
             may_need = needs | {"it"} if each.call in PERHAPS_OF_ITEMS else needs
             wait = Wait(each.called, ended, needs, may_need)
@@ -105,7 +105,7 @@ def _groups(operation: Operation, home: str | None) -> frozenset[str]:
 
 
 def _silences(waits: list[Wait], answers: list[float], end: float) -> list[Silence]:
-    """All silences of a group, in order."""
+    """Return all periods of silence of one group, in order."""
     found = []
     coming = sorted(waits, key=lambda wait: wait.called, reverse=True)
     waiting: list[Wait] = []
@@ -125,12 +125,13 @@ def _silences(waits: list[Wait], answers: list[float], end: float) -> list[Silen
 def _own(
     group: str, silence: Silence, silences: Mapping[str, list[Silence]]
 ) -> tuple[float, float]:
-    """How much of a silence is the group's own, and since when.
+    """Return the duration and start of the part of a silence that the group caused.
 
-    Who waits for two groups is kept waiting by one of them. As long as all who wait for
-    this group wait for another too, it is taken to be the other, if that is silent for
-    most of the time and was so before; or, where both began at once, if that keeps
-    others waiting sooner or is silent for longer.
+    An operation that needs two groups is delayed by only one of them. While all waiting
+    operations also need another group, that group gets the blame if it went silent
+    earlier and stays silent for most of the period. If both went silent together, the
+    blame goes to the one that first delayed an operation on its own, or else to the one
+    that is silent for longer.
     """
     since = silence.since
     most = (silence.since + silence.until) / 2
@@ -149,6 +150,6 @@ def _own(
 
 
 def _first(silence: Silence, other: str) -> float:
-    """When somebody waited who did not wait for another group, too."""
+    """Return when the first operation began that did not also wait for ``other``."""
     alone = (each.called for each in silence.waits if other not in each.may_need)
     return max(silence.since, min(alone, default=inf))

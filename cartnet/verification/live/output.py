@@ -1,4 +1,4 @@
-"""A file that takes another's place once it is whole, and not before."""
+"""Writes an output file atomically, so that a failed run leaves the old one intact."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from typing import Final, TextIO
 from cartnet.verification.offline.files import CannotCheck
 
 DEVICES: Final = (Path("/dev"), Path("/dev/fd"), Path("/proc/self/fd"))
-"""What is here may lead to a file that somebody else has opened."""
+"""Paths in these directories may refer to a file that another process has open."""
 
 
 @contextmanager
 def beside(path: Path | None) -> Iterator[Output | None]:
-    """Be ready to write ``path``; what is there stays where nothing is written.
+    """Prepare to write ``path``. If nothing is written, the existing file is kept.
 
-    :raises CannotCheck: it cannot be written. After a run it would be too late to say.
+    :raises CannotCheck: the path is not writable. This is found before the run starts.
     """
     if path is None:
         yield None
@@ -35,19 +35,19 @@ def beside(path: Path | None) -> Iterator[Output | None]:
 
 
 class Output:
-    """Written to a hidden file beside its place, which it is then renamed to."""
+    """A hidden temporary file that is renamed to its target once it is complete."""
 
     def __init__(self, path: Path) -> None:
-        """:raises OSError: it cannot be written."""
+        """:raises OSError: the path is not writable."""
         self._path = path
-        # A device or a pipe has nothing to lose, nor is it to be replaced.
+        # Write directly to a device or pipe, which must not be replaced.
         inplace = path.parent in DEVICES or (path.exists() and not path.is_file())
         self._target = path if inplace else path.resolve()
         self._part = self._target
         there = not inplace and self._target.exists()
         if there:
             with self._target.open("a"):
-                pass  # Who may not write it may not replace it.
+                pass  # Do not replace a file that the user may not write to.
         if not inplace:
             self._part = self._target.with_name(f".{self._target.name}.part")
         self._file = self._part.open("w", encoding="utf-8")
@@ -56,9 +56,9 @@ class Output:
 
     @contextmanager
     def written(self) -> Iterator[TextIO]:
-        """Give what is to be written to; it is in its place in the end.
+        """Yield the open file, and move it into place when the block ends.
 
-        :raises CannotCheck: it cannot be written after all.
+        :raises CannotCheck: writing failed.
         """
         try:
             with self._file:
@@ -69,7 +69,7 @@ class Output:
             raise _cannot(self._path, error) from None
 
     def drop(self) -> None:
-        """Leave nothing behind that was not written."""
+        """Close the file, and delete it if it was not moved into place."""
         with suppress(OSError):
             self._file.close()
         if self._part != self._target:

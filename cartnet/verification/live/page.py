@@ -1,4 +1,4 @@
-"""The report for a browser: one file that needs nothing else, and runs nothing."""
+"""Renders the report as one self-contained HTML file without scripts."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ FINDING_CHARACTERS_MAX: Final = 1_500
 
 
 def render(seen: Seen, report: Report) -> str:
-    """The whole page."""
+    """Return the HTML of the whole report."""
     return "\n".join(
         [
             "<!DOCTYPE html>",
@@ -172,7 +172,7 @@ def _sign(drawn: str, text: str) -> str:
     )
 
 
-# --- Figures -------------------------------------------------------------------------
+# --- Statistics ----------------------------------------------------------------------
 
 
 def _calls(seen: Seen) -> Iterator[str]:

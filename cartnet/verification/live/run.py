@@ -1,4 +1,4 @@
-"""One run: customers of a running cluster, from the first login to the last look."""
+"""Runs a live check, from the operator's first login to the final reads."""
 
 from __future__ import annotations
 
@@ -36,22 +36,22 @@ if TYPE_CHECKING:
 THINK_SECONDS: Final = 0.2
 STOCK: Final = 200
 LOGINS: Final = 0.2
-"""Of the wishes to log in so many are followed: a password's hash is dear."""
+"""The fraction of planned logins that are made. Password hashing is expensive."""
 
 OPENING_SECONDS_MAX: Final = 10.0
-"""How long a cluster is looked for."""
+"""The time allowed for the operator's first login."""
 
 REFUSING_SECONDS_MAX: Final = 1.0
-"""How long all balancers may refuse connections: they may be about to start."""
+"""How long all balancers may refuse connections, in case they are just starting."""
 
 PUTTING_SECONDS_MAX: Final = 30.0
 TELLING_SECONDS: Final = 0.25
 
 
 class LiveRun:
-    """A run against the cluster of a configuration.
+    """One live check of the cluster that a configuration describes.
 
-    :ivar seen: what it has seen so far.
+    :ivar observations: everything recorded so far.
     """
 
     def __init__(
@@ -62,7 +62,7 @@ class LiveRun:
         options: Options,
         progress: Callable[[str], object],
     ) -> None:
-        """:raises CannotCheck: ``options`` ask for what is not allowed here."""
+        """:raises CannotCheck: the configuration does not allow these options."""
         self._reactor = reactor
         self._configuration = configuration
         self._password = operator_password
@@ -102,11 +102,11 @@ class LiveRun:
         self._ended: Deferred[None] = Deferred()
 
     async def run(self) -> Seen:
-        """Do all of it.
+        """Set up, run the workload, wait for the cluster to settle, and clean up.
 
-        :raises ToolError: there is no such cluster, or it lets the operator not in.
+        :raises ToolError: the cluster is unreachable, or the operator cannot log in.
         """
-        # Who interrupts it gets a verdict on what was seen, and a clean shop.
+        # An interrupted run still cleans up and reports what it has observed.
         self._reactor.addSystemEventTrigger("before", "shutdown", self._interrupted)
         self._place.start()
         try:
@@ -122,7 +122,8 @@ class LiveRun:
     def _interrupted(self) -> Deferred[None] | None:
         if self._ended.called:
             return None
-        # The end has its bounds; who asks once more is not to hear of the reactor.
+        # The final phase is time-limited. Ignore further signals, which would only
+        # cause reactor errors.
         for each in ENDINGS:
             signal(each, SIG_IGN)
         self.seen.interrupted = True
@@ -138,10 +139,10 @@ class LiveRun:
             self._progress("")
             self._ended.callback(None)
 
-    # --- Before ----------------------------------------------------------------------
+    # --- Set-up ----------------------------------------------------------------------
 
     async def _open(self) -> None:
-        """Log the operator in, and put the run's own items in stock."""
+        """Log in as the operator and create the run's items."""
         self._progress("looking for the cluster")
         await self._find()
         operator = self._crowd.operator
@@ -170,7 +171,7 @@ class LiveRun:
                 raise CannotCheck(f"the inventory takes no item: {put.refused}")
 
     async def _find(self) -> None:
-        """Spare who has started no cluster the wait for one that answers."""
+        """Fail quickly if no cluster is running, instead of waiting for a timeout."""
         addresses = self._balancers
         end = self._clock.seconds() + REFUSING_SECONDS_MAX
         while await self._place.is_refused(addresses):
@@ -198,7 +199,7 @@ class LiveRun:
             " is the cluster running, and is this its configuration?"
         )
 
-    # --- Meanwhile -------------------------------------------------------------------
+    # --- Workload --------------------------------------------------------------------
 
     async def _shop(self) -> None:
         self._observer.start()

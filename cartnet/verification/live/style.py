@@ -1,4 +1,4 @@
-"""How the report looks: light and dark, on paper and on a phone."""
+"""The HTML report's style sheet, with light, dark and narrow-screen variants."""
 
 from __future__ import annotations
 

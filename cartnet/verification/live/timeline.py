@@ -1,6 +1,6 @@
-"""The report's picture: a lane a group and a customer, all on one line of time.
+"""Draws the report's SVG timeline, with one lane per group and per customer.
 
-Bars differ by shape as well as by colour, and each says in a tooltip what it is.
+Bars differ in shape as well as colour, and each has a tooltip that describes it.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.history import Operation
 
 LANE: Final = 26
-"""The height of a lane, in pixels, as the labels beside it have it in CSS."""
+"""The height of a lane in pixels. It must match the label height in the style sheet."""
 
 AXIS: Final = 22
 WIDTH_MIN, WIDTH_MAX = 1_100, 24_000
@@ -36,13 +36,15 @@ SAID: Final = {
 
 
 class Timeline:
-    """What happened, drawn.
+    """The timeline of one run's operations, leaders and faults.
 
-    :ivar left_out: operations that it has no bar of.
+    :ivar left_out: the number of operations that are not drawn.
     """
 
     def __init__(self, seen: Seen, suspects: Iterable[Operation]) -> None:
-        """:param suspects: operations that violations are about."""
+        """:param suspects: the operations involved in violations, which are
+        highlighted.
+        """
         self._seen = seen
         self._suspects = {id(each) for each in suspects}
         times = [each.called for each in seen.operations]
@@ -63,14 +65,14 @@ class Timeline:
         return list(dict.fromkeys(each.by for each in self._seen.operations))
 
     def labels(self) -> list[str]:
-        """What the lanes are, from top to bottom."""
+        """Return the lane labels, from top to bottom."""
         seen = self._seen
         faults = ["faults"] if seen.options.chaos else []
         leaders = [f"{group} led by" for group in seen.groups]
         return [*faults, *leaders, *map(seen.short, self._customers)]
 
     def svg(self) -> str:
-        """The picture, without the labels."""
+        """Return the SVG markup, without the lane labels."""
         lanes = len(self.labels())
         height = AXIS + lanes * LANE
         return "\n".join(
@@ -121,7 +123,7 @@ class Timeline:
         )
 
     def _changes(self, height: int) -> Iterator[str]:
-        """A line where a group got another leader."""
+        """Yield a vertical line for each change of leader."""
         led: dict[str, tuple[str, int]] = {}
         for office in self._seen.offices:
             now = office.leader, office.term
@@ -168,7 +170,8 @@ class Timeline:
         x, y = self._x(since), self._top(lane) + 4
         width = max(BAR_PIXELS_MIN, (until - since) * self._scale)
         fits = 6.5 * len(text) + 8 < width
-        # Faults are far from each other; of an office the tooltip tells.
+        # Faults are far apart, so a label fits beside the block. Leaders rely on
+        # tooltips.
         beside = css == "fault" and not fits
         left = x + 4 + (width if beside else 0)
         label = f'<text x="{left:.1f}" y="{y + 13}">{escape(text)}</text>'
@@ -183,7 +186,7 @@ class Timeline:
     def _operations(self) -> Iterator[str]:
         first = len(self.labels()) - len(self._customers)
         lanes = {name: first + n for n, name in enumerate(self._customers)}
-        # The longest first: what happened during it lies on top.
+        # Draw the longest first, so that shorter operations lie on top.
         for number, operation in sorted(
             self._bars, key=lambda bar: -self._took(bar[1])
         ):
@@ -210,7 +213,7 @@ class Timeline:
 
 
 def shape(ending: str, place: str, top: int) -> str:
-    """A bar whose shape says how it ended."""
+    """Return a bar whose shape shows the operation's outcome."""
     match ending:
         case "ok":
             return f'<rect {place} y="{top + 7}" height="12"/>'
@@ -223,7 +226,7 @@ def shape(ending: str, place: str, top: int) -> str:
 
 
 def halo(x: float, width: float, top: int) -> str:
-    """What makes an operation of a violation stand out, behind its bar."""
+    """Return the highlight behind the bar of an operation involved in a violation."""
     return (
         f'<path class="halo" d="M{x:.1f} {top + 1} h{width:.1f} v24 h-{width:.1f} z"/>'
         f'<path class="mark" d="M{x + width / 2 - 5:.1f} {top} h10 l-5 7 z"/>'
@@ -231,7 +234,7 @@ def halo(x: float, width: float, top: int) -> str:
 
 
 def told(seen: Seen, operation: Operation) -> str:
-    """An operation in one line."""
+    """Describe an operation in one line."""
     args = " ".join(str(each) for each in arguments(seen, operation).values())
     parts = [f"{operation.call} {args}".strip().replace(seen.share.prefix, "")]
     code = f" ({operation.refused.code})" if operation.refused is not None else ""
@@ -254,7 +257,7 @@ def told(seen: Seen, operation: Operation) -> str:
 def _chosen(
     operations: list[Operation], suspects: set[int]
 ) -> list[tuple[int, Operation]]:
-    """The operations that get a bar, with their numbers: the telling ones first."""
+    """Select and number the operations to draw, preferring failed and slow ones."""
 
     def telling(each: tuple[int, Operation]) -> tuple[bool, bool, float]:
         operation = each[1]

@@ -1,4 +1,4 @@
-"""cartnet check: examines the files of a stopped cluster.
+"""``cartnet check``: examines the files of a stopped cluster.
 
 Read in this order::
 

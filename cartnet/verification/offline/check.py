@@ -1,4 +1,4 @@
-"""``cartnet check``: the guarantees, as far as the replicas' files can show them."""
+"""Checks every guarantee that can be verified from the replicas' files."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ if TYPE_CHECKING:
 
 
 def run(configuration: Configuration, progress: Progress) -> Report:
-    """Check the files that there are.
+    """Check the files in the data directory and return the report.
 
-    :param progress: is told, in a few words, what is being done.
-    :raises ToolError: there are none, or a running process holds one.
+    :param progress: called with a short description of each step.
+    :raises ToolError: there are no files, or a running process has one locked.
     """
     report = Report()
     names = configuration.topology.names
@@ -55,7 +55,11 @@ def run(configuration: Configuration, progress: Progress) -> Report:
 
 
 def _gone(topology: Topology, group: Group, here: Collection[str]) -> Iterator[str]:
-    """Members without a file, though all of their host's other groups' are here."""
+    """Yield the members whose file is lost rather than on another host.
+
+    A missing file counts as lost if the files of its host's other groups are all
+    present.
+    """
     others = [one for each in topology.groups if each != group for one in each.members]
     for member in group.members:
         host, _ = split(member.address)
@@ -67,11 +71,11 @@ def _gone(topology: Topology, group: Group, here: Collection[str]) -> Iterator[s
 def _check_majority(
     group: Group, files: list[ReplicaFile], gone: set[str], chapter: Chapter
 ) -> None:
-    """Too few files are wrong where the rest is known to be lost, not elsewhere."""
+    """Report a lost majority as an error, and a merely absent majority as a note."""
     members = current([one for one in files if one.group == group], Chapter())
     is_new = members and not any(file.last[0] for file in members)
     if is_new and (gone.isdisjoint(group.names) or not _has_served(group, files)):
-        return  # It has promised nothing yet.
+        return  # The group is new and has not acknowledged any write.
     names = voters(members) if members else group.names
     counting = {file.replica for file in counted(members)}
     new = {file.replica for file in members} - counting
@@ -89,7 +93,7 @@ def _check_majority(
 
 
 def _has_served(group: Group, files: list[ReplicaFile]) -> bool:
-    """Whether the files of other groups hold what came about by this one."""
+    """Return whether other groups' files show that this group has handled writes."""
     kind, query, *parameters = {
         "inventory": ("shard", "SELECT 1 FROM orders WHERE placed_at IS NOT NULL"),
         "balancer": ("shard", "SELECT 1 FROM accounts WHERE username NOT LIKE '~%'"),
@@ -97,7 +101,7 @@ def _has_served(group: Group, files: list[ReplicaFile]) -> bool:
     }[group.kind]
     for file in files:
         if file.group.kind == kind:
-            with Chapter().reading("its tables"):  # S4 tells of damage.
+            with Chapter().reading("its tables"):  # Damage is reported under S4.
                 file.cursor.execute(f"{query} LIMIT 1", parameters)
                 if file.cursor.fetchall():
                     return True

@@ -1,7 +1,8 @@
-"""S4 of one group: the digests of its tables, and the tables at one index.
+"""Checks that the replicas of one group have the same tables (S4).
 
-Files of a stopped group seldom end at the same index. Their copies are brought there:
-machines are deterministic, so what the log says can be done here too.
+The files of a stopped group rarely end at the same index. State machines are
+deterministic, so the copies that are behind are caught up from the logs and then
+compared.
 """
 
 from __future__ import annotations
@@ -21,11 +22,11 @@ from cartnet.verification.offline.files import ReplicaFile, voters
 from cartnet.verification.offline.report import Chapter, Progress
 
 Digests = dict[int, dict[str, list[str]]]
-"""By index: which digests there are, and which replicas have them."""
+"""The replicas that have each digest, by index and digest."""
 
 
 def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) -> int:
-    """Look at the tables of a group; return how many indexes could be compared."""
+    """Check a group's tables, and return the number of indexes that were compared."""
     digests: Digests = defaultdict(lambda: defaultdict(list))
     for file in files:
         progress(f"recounting {file.replica}")
@@ -35,8 +36,8 @@ def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) ->
         file.sound = len(chapter.wrong) == known
     newest = max(files, key=lambda file: file.applied_index)
     highest = newest.applied_index
-    # Other logs may hold what was never committed, and is contradicted by now; one
-    # with that very entry has the same ones before it (S3).
+    # Other logs may hold uncommitted entries that were later overwritten. A log with
+    # the same entry at this index also has the same entries before it (S3).
     term = newest.term_at(highest)
     sources = [file for file in files if file.term_at(highest) == term]
     for file in files:
@@ -104,8 +105,10 @@ def _bring_to(
     chapter: Chapter,
     digests: Digests,
 ) -> None:
-    """Compare a file that is behind at ``index``, all entries to which are applied
-    somewhere; leave it as it was."""
+    """Record the digest that a lagging file has at ``index``, then roll it back.
+
+    Another replica must already have applied all entries up to ``index``.
+    """
     try:
         with file.transaction():
             done = replay(file, sources, index)
@@ -125,8 +128,10 @@ def _bring_to(
 
 
 def replay(file: ReplicaFile, sources: Sequence[ReplicaFile], index: int) -> bool:
-    """Apply the entries up to ``index`` to a file's tables, in the caller's
-    transaction; say whether some log had them."""
+    """Apply the entries up to ``index`` to a file's tables, in the open transaction.
+
+    :return: whether one of the ``sources`` had the entries.
+    """
     first = file.applied_index + 1
     source = next(
         (each for each in sources if each.base[0] < first and each.last[0] >= index),
@@ -135,7 +140,7 @@ def replay(file: ReplicaFile, sources: Sequence[ReplicaFile], index: int) -> boo
     if source is None:
         return False
     machine = machine_for(file.group.kind)
-    create(file.cursor, machine.kinds)  # Its release may have had fewer tables.
+    create(file.cursor, machine.kinds)  # An older release may have had fewer tables.
     tables = Tables(file.cursor)
     while first <= index:
         entries = journal.entries(
@@ -152,10 +157,10 @@ def replay(file: ReplicaFile, sources: Sequence[ReplicaFile], index: int) -> boo
 
 
 def settled(files: Sequence[ReplicaFile], chapter: Chapter) -> tuple[ReplicaFile, int]:
-    """Bring one copy to the end of the group's best log, and say which, and where.
+    """Apply the group's most up-to-date log to one copy; return the copy and its index.
 
-    That log holds whatever was committed, and what the next leader would commit. The
-    copy's tables then have all columns that there are by now.
+    That log has every committed entry, and those that the next leader would commit. The
+    copy is also migrated to the newest format version.
     """
     best_log = max(files, key=lambda file: (file.last[1], file.last[0]))
     state = max(files, key=lambda file: (file.sound, file.applied_index))
@@ -169,7 +174,7 @@ def settled(files: Sequence[ReplicaFile], chapter: Chapter) -> tuple[ReplicaFile
 
 
 def _brought_to_end(state: ReplicaFile, best_log: ReplicaFile, chapter: Chapter) -> int:
-    """Apply what a copy lacks of a log; return the index that its tables are of."""
+    """Apply the rest of ``best_log`` to a copy, and return the index it reached."""
     end = best_log.last[0]
     if end <= state.applied_index:
         return state.applied_index

@@ -1,6 +1,6 @@
-"""The replicas' files for ``cartnet check``: copied while nobody writes, then opened.
+"""Copies the replicas' files while they are locked, and opens the copies.
 
-The copies lie in a temporary folder, and may be changed; the files never are.
+The copies are in a temporary directory and may be modified. The originals never are.
 """
 
 from __future__ import annotations
@@ -29,21 +29,21 @@ if TYPE_CHECKING:
     from cartnet.verification.offline.report import Chapter
 
 PARTS = ("", "-wal", "-journal")
-"""What a database consists of; SQLite makes its ``-shm`` anew."""
+"""The suffixes of a database's files. SQLite recreates the ``-shm`` file itself."""
 
 
 class CannotCheck(ToolError):
-    """What is to be looked at cannot be, or somebody is changing it."""
+    """The check cannot run, for example because a file is unreadable or in use."""
 
     status = CANNOT_CHECK
 
 
 @dataclass
 class ReplicaFile:
-    """The copy of one replica's file, readable at least where it says whose it is.
+    """An open copy of one replica's file, whose metadata at least is readable.
 
-    :ivar cursor: on the copy, outside of any transaction.
-    :ivar sound: whether its tables are what was applied, as far as is known.
+    :ivar cursor: a cursor on the copy, outside any transaction.
+    :ivar is_intact: False once its tables are found to differ from their digest.
     """
 
     replica: str
@@ -65,28 +65,29 @@ class ReplicaFile:
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """Who makes the group's majorities, by what this file has applied."""
+        """The group's voters, as of the last entry that this file has applied."""
         roster = owner.roster(self.meta)
         if roster is None:
             return tuple(owner.founders(self.meta)) or self.group.names
         return roster.voters
 
     def term_at(self, index: int) -> int | None:
-        """Return the term of a log entry; None where the log has it not (any more)."""
+        """Return the term of a log entry, or None if the log does not have it."""
         if index == self.base[0]:
             return self.base[1]
         return journal.unchecked_term(self.cursor, index)
 
     @contextmanager
     def transaction(self, *, kept: bool = False) -> Iterator[None]:
-        """A transaction that ends, whatever is found in it; what it changed is
-        ``kept`` or undone, and undone where something is raised."""
+        """Run a transaction that is rolled back, unless ``commit`` is set and it
+        succeeds.
+        """
         self.cursor.execute("BEGIN")
         try:
             yield
             self.cursor.execute("COMMIT" if kept else "ROLLBACK")
         finally:
-            # Some errors have ended it themselves.
+            # Some errors roll the transaction back by themselves.
             if self.cursor.connection.in_transaction:
                 self.cursor.execute("ROLLBACK")
 
@@ -95,13 +96,13 @@ class ReplicaFile:
 def copies(
     configuration: Configuration, progress: Callable[[str], object]
 ) -> Iterator[dict[str, Path]]:
-    """Copy every file there is; give the copies' paths by replica.
+    """Copy all existing files, and yield the copies' paths by replica.
 
-    :raises ToolError: there is none, or a running process holds one.
+    :raises ToolError: there are no files, or a running process has one locked.
     """
     found = present(configuration)
     with TemporaryDirectory(prefix="cartnet-check-") as folder:
-        # All are held before the first is copied, so that the copies fit together.
+        # Lock all files before copying any, so that the copies are consistent.
         with ExitStack() as stack:
             for path in found.values():
                 _hold(stack, path)
@@ -123,7 +124,7 @@ def _hold(stack: ExitStack, path: Path) -> None:
 
 
 def copy_database(path: Path, to: Path) -> None:
-    """Copy all parts of a database that nobody writes to, for this user alone."""
+    """Copy all files of an idle database. Only the current user can read the copy."""
     try:
         for part in PARTS:
             source = path.with_name(path.name + part)
@@ -143,9 +144,9 @@ def opened(
     paths: dict[str, Path],
     chapter: Chapter,
 ) -> Iterator[tuple[list[ReplicaFile], list[str]]]:
-    """Open the copies; what cannot be read, or is somebody else's, is reported.
+    """Open the copies, and report those that are unreadable or of another replica.
 
-    Those that are empty are given by their replicas' names.
+    Yields the opened files and the names of the replicas whose file is empty.
     """
     dbapi = importlib.import_module(library()[0])
     with ExitStack() as stack:
@@ -175,10 +176,10 @@ def opened(
 
 
 def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | None:
-    """Read what every file has; None where its replica has not begun with it.
+    """Read a file's metadata, or return None if it was never initialised.
 
-    :raises StartError: it is another replica's.
-    :raises Damaged: what it says of itself is not what was written.
+    :raises StartError: the file belongs to another replica.
+    :raises Damaged: the metadata does not match its checksum.
     """
     if owner.is_fresh(cursor):
         return None
@@ -196,7 +197,7 @@ def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | No
 
 
 def current(files: Sequence[ReplicaFile], chapter: Chapter) -> list[ReplicaFile]:
-    """Return a group's files, but for those that a recovery or restore has given up."""
+    """Return a group's files, without those that predate a recovery or restore."""
     epoch = max((file.epoch for file in files), default=0)
     chapter.notes += [
         f"{file.replica}: the file is from before a recovery or restore: left out"
@@ -207,14 +208,14 @@ def current(files: Sequence[ReplicaFile], chapter: Chapter) -> list[ReplicaFile]
 
 
 def voters(files: Sequence[ReplicaFile]) -> tuple[str, ...]:
-    """Return who makes the majorities of a group, by the newest of its files."""
+    """Return a group's voters according to its most up-to-date file."""
     return max(files, key=lambda file: file.applied_index).voters
 
 
 def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
-    """Return the files of a group that hold what its voters promised.
+    """Return the voters' files that count towards a quorum.
 
-    A file that replaced a lost one does so once it has been admitted.
+    A file that replaced a lost one counts only after it has been admitted.
     """
     newest = max(files, key=lambda file: file.applied_index, default=None)
     if newest is None:

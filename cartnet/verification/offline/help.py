@@ -1,4 +1,4 @@
-"""What ``cartnet check --help`` says; apart, since the check itself loads slowly."""
+"""The text of ``cartnet check --help``, in a module that is quick to import."""
 
 from __future__ import annotations
 

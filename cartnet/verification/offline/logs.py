@@ -1,4 +1,4 @@
-"""S1 to S3 of one group: what its logs hold, and whether they fit together."""
+"""Checks that the logs of one group are intact and consistent (S1 to S3)."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from cartnet.verification.offline.files import ReplicaFile, counted, voters
 from cartnet.verification.offline.report import Chapter, Report
 
 Row = tuple[int, int, bytes, bool]
-"""Index, term and command of an entry, and whether it matches its checksum."""
+"""An entry's index, term and command, and whether it matches its checksum."""
 
 
 def check(files: Sequence[ReplicaFile], report: Report) -> int:
-    """Look at the logs of a group; return how many entries there were."""
+    """Check a group's logs, and return the total number of entries."""
     for file in files:
         _check_terms(file, report["S2"])
     entries = 0
@@ -44,7 +44,7 @@ def _check_terms(file: ReplicaFile, chapter: Chapter) -> None:
 
 
 class Matching:
-    """Reads the logs of a group side by side, index after index."""
+    """Compares the logs of a group with each other, one index at a time."""
 
     def __init__(self, files: Sequence[ReplicaFile], chapter: Chapter) -> None:
         self._files = {file.replica: file for file in files}
@@ -53,7 +53,7 @@ class Matching:
         self._diverged: dict[tuple[str, str], int] = {}
 
     def see(self, rows: dict[str, Row]) -> None:
-        """Take what the logs hold at one index, by replica."""
+        """Check the entries that the replicas have at one index."""
         for replica, row in rows.items():
             self._check_row(replica, row)
         for one, other in combinations(rows, 2):
@@ -104,7 +104,7 @@ class Matching:
 
 
 def _side_by_side(files: Sequence[ReplicaFile]) -> Iterator[dict[str, Row]]:
-    """Give the rows of all logs, one index at a time."""
+    """Yield each replica's entry at one index, for each index in order."""
     rows = merge(*map(_rows, files), key=_index)
     for _, at_index in groupby(rows, _index):
         yield dict(at_index)
@@ -124,7 +124,7 @@ def _is_changing(file: ReplicaFile) -> bool:
 
 
 def _check_durable(files: Sequence[ReplicaFile], chapter: Chapter) -> None:
-    """What is known to be committed must be in the logs of a majority."""
+    """Check that the last committed entry is in the logs of a majority."""
     group = files[0].group
     for file in files:
         if file.last[0] < file.state.commit_index:
@@ -142,10 +142,9 @@ def _check_durable(files: Sequence[ReplicaFile], chapter: Chapter) -> None:
             for file in admitted
             if index > file.base[0] and file.term_at(index) != term
         ]
-        # A replica without a file, or with one that does not count yet, may be among
-        # those who had it.
+        # A replica whose file is missing or not yet admitted may have had the entry.
         size = len(voters(files))
-        # While members change, it may be committed by the majority that is to come.
+        # During a configuration change, the new majority may have committed it.
         if size - len(lacking) <= size // 2 and not _is_changing(newest):
             chapter.wrong.append(
                 f"{group.name}: entry {index} is committed, but a majority lacks it:"

@@ -1,6 +1,4 @@
-"""S8: whether what has become of orders fits together, in their shards and beside the
-inventory.
-"""
+"""Checks that orders, payments, events and restocks are consistent (S8)."""
 
 from __future__ import annotations
 
@@ -70,13 +68,13 @@ _ORDERS: Final = (
         " (SELECT log_index FROM orders WHERE placed_at IS NOT NULL)",
     ),
 )
-"""What can be wrong with an order, and how such orders are found in their shard."""
+"""Each possible inconsistency of an order, with the query that finds such orders."""
 
 
 def check(
     shards: Sequence[Settled], inventory: Settled | None, chapter: Chapter
 ) -> None:
-    """Look at everything that becomes of an order once it is taken."""
+    """Check everything that can happen to an order after its stock is allocated."""
     for shard in shards:
         with chapter.reading(f"{shard.name}: what has become of its orders"):
             _check_shard(shard, chapter)
@@ -102,7 +100,7 @@ def _check_shard(shard: Settled, chapter: Chapter) -> None:
 
 
 def _check_against(shard: Settled, inventory: Settled, chapter: Chapter) -> None:
-    """Only what is cancelled was taken back; only what has happened has a place."""
+    """Check that only cancelled orders were restocked and all feed events exist."""
     group = group_id(Tables(shard.cursor))
     told = chapter.wrong if shard.complete else chapter.notes
     returned = inventory.rows(
@@ -118,7 +116,7 @@ def _check_against(shard: Settled, inventory: Settled, chapter: Chapter) -> None
                     f" {inventory.name} has taken its lines back"
                 )
     (events,) = shard.rows("SELECT events FROM last_order")[0]
-    # Numbers that a database has given have gaps.
+    # Event numbers that were assigned on PostgreSQL may have gaps.
     numbers = [
         each for (each,) in shard.rows("SELECT number FROM order_events ORDER BY 1")
     ]
@@ -160,13 +158,14 @@ def _check_numbers(inventory: Settled, chapter: Chapter) -> None:
 
 
 def _check_places(inventory: Settled, chapter: Chapter) -> None:
-    """Each event has one place, and each place one event, in their shards' order."""
+    """Check that feed offsets map one-to-one to each shard's events, in order."""
     last = 0
     events: dict[str, int] = {}
     for place, group, event, number in inventory.rows(
         "SELECT place, group_id, event, count FROM places ORDER BY place"
     ):
-        skipped = (place - number - last) % ENTRIES_LOST_MAX  # But for recoveries'.
+        # A recovery skips offsets.
+        skipped = (place - number - last) % ENTRIES_LOST_MAX
         if skipped or event - number < events.get(group, 0):
             chapter.wrong.append(
                 f"{inventory.name}: the feed goes on at place {place - number + 1} with"

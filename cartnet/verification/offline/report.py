@@ -1,4 +1,4 @@
-"""What ``cartnet check`` says: a line a guarantee, and what is wrong below it."""
+"""The report of ``cartnet check``: one line per guarantee, followed by its findings."""
 
 from __future__ import annotations
 
@@ -26,18 +26,19 @@ TITLES: Final = {
     "files": "readable",
     **{number: title for number, title in SAFETY.items() if number != "S10"},
 }
-"""What files can show: what was said to customers is not in them."""
+"""The guarantees that an offline check lists. S10 concerns responses, which files lack.
+"""
 
 FINDING_CHARACTERS_MAX: Final = 400
 
 
 @dataclass
 class Chapter:
-    """What was found about one guarantee.
+    """The findings about one guarantee.
 
-    :ivar looked_at: what was looked at, in words; empty where nothing could be.
-    :ivar wrong: what breaks the guarantee.
-    :ivar notes: what is no harm, or cannot be told from these files.
+    :ivar summary: a description of what was checked; empty if nothing could be.
+    :ivar problems: the violations of the guarantee.
+    :ivar notes: observations that are harmless or inconclusive.
     """
 
     looked_at: str = ""
@@ -52,7 +53,7 @@ class Chapter:
 
     @contextmanager
     def reading(self, what: str) -> Iterator[None]:
-        """Take whatever goes wrong inside for a damaged file: it is one."""
+        """Report any exception raised in the block as damage to the file being read."""
         try:
             yield
         except Exception as error:
@@ -62,10 +63,10 @@ class Chapter:
 
 @dataclass
 class Report:
-    """All guarantees, in order.
+    """The findings about all guarantees, in order.
 
-    :ivar titles: theirs, by their numbers.
-    :ivar unseen: what is said of one that nothing was looked at for.
+    :ivar titles: the title of each guarantee, by its id.
+    :ivar unchecked_text: the summary shown for a guarantee that could not be checked.
     """
 
     heading: str = ""
@@ -84,7 +85,7 @@ class Report:
         return not any(chapter.wrong for chapter in self.chapters.values())
 
     def looked_at(self, chapter: Chapter) -> str:
-        """Say what was looked at; of what is wrong something was seen."""
+        """Return a section's summary, or the default text if it checked nothing."""
         return chapter.looked_at or ("" if chapter.wrong else self.unseen)
 
     def lines(self) -> Iterator[str]:
@@ -107,7 +108,7 @@ def _shown(findings: list[str], label: str) -> Iterator[str]:
 
 
 def count(number: int, noun: str, plural: str | None = None) -> str:
-    """``1 entry``, ``2,000 entries``."""
+    """Format a number with its noun, such as ``1 entry`` or ``2,000 entries``."""
     return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
 
 

@@ -1,4 +1,4 @@
-"""S6 to S9: whether the tables of shards, inventory and directory agree."""
+"""Checks that the shards', inventory's and directory's tables agree (S6 to S9)."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from cartnet.verification.offline.report import Chapter, count
 
 @dataclass(frozen=True)
 class Settled:
-    """The tables of one group, as its best log leaves them.
+    """One group's tables after applying its most up-to-date log.
 
-    :ivar index: the last entry that is applied.
-    :ivar complete: whether they hold all that the group has promised: a majority of
-        its replicas is here.
+    :ivar index: the index of the last applied entry.
+    :ivar complete: whether a majority of the group's files is present, so that the
+        tables contain every acknowledged write.
     """
 
     name: str
@@ -40,7 +40,7 @@ class Settled:
 
 
 def check_once(shards: Sequence[Settled], chapter: Chapter) -> int:
-    """No key may have had two effects; return how many keys are remembered."""
+    """Check that no idempotency key took effect twice. Return the number of keys."""
     keys = 0
     for shard in shards:
         with chapter.reading(f"{shard.name}: its keys"):
@@ -63,7 +63,7 @@ def check_once(shards: Sequence[Settled], chapter: Chapter) -> int:
 
 
 def _check_twice(shard: Settled, chapter: Chapter) -> None:
-    """A key may order again only once it has been forgotten."""
+    """Check that a key placed a second order only after it had expired."""
     for (user, key), rows in groupby(
         shard.rows(
             "SELECT username, key, log_index, order_id, placed_at FROM orders"
@@ -86,7 +86,7 @@ def _check_twice(shard: Settled, chapter: Chapter) -> None:
 
 
 def check_stock(inventory: Settled, chapter: Chapter) -> tuple[int, int]:
-    """Balance every item's books; return how many items and takings there are."""
+    """Check that each item's stock adds up. Return the item and allocation counts."""
     wrong = chapter.wrong
     items = inventory.rows(
         "SELECT i.item, i.stock, i.removed, i.initial_stock, i.operator_changes,"
@@ -118,15 +118,15 @@ def check_stock(inventory: Settled, chapter: Chapter) -> tuple[int, int]:
 # --- S8 ------------------------------------------------------------------------------
 
 Line = tuple[Any, Any, Any, Any]
-"""Item, quantity, name and price."""
+"""An order line: item, quantity, name and price."""
 
 
 @dataclass(frozen=True)
 class Bought:
-    """An order as its shard has it, or a taking as the inventory has it.
+    """A shard's order or the inventory's allocation, in a comparable form.
 
-    :ivar at: when it was taken; None while an order is pending.
-    :ivar terms: its number, what it costs to send, and its tax.
+    :ivar at: the time of the allocation; None while the order is pending.
+    :ivar terms: the order number, shipping cost and tax.
     """
 
     index: int
@@ -143,8 +143,7 @@ def check_checkouts(
     *,
     all_shards: bool,
 ) -> tuple[int, int]:
-    """Hold orders and takings against each other; return how many orders are placed,
-    and how many are pending."""
+    """Compare orders with allocations. Return the placed and pending order counts."""
     placed = pending = 0
     groups: list[str | None] = []
     for shard in shards:
@@ -262,7 +261,7 @@ def _check_takings(
 def _pairs(
     shard: Settled, group: str | None, inventory: Settled | None
 ) -> Iterator[tuple[Bought | None, Bought | None]]:
-    """Give every order with its taking, either of which may be missing."""
+    """Yield each order with its allocation. Either one may be None."""
     orders = _bought(
         shard,
         "SELECT o.log_index, o.total, o.placed_at, o.number, o.shipping, o.tax,"
@@ -308,7 +307,7 @@ def _bought(settled: Settled, sql: str, *parameters: object) -> Iterator[Bought]
 def check_homes(
     shards: Sequence[Settled], directory: Settled | None, chapter: Chapter
 ) -> tuple[int, int]:
-    """Hold accounts against their homes; return how many of each there are."""
+    """Compare accounts with the directory. Return the account and entry counts."""
     homes: Mapping[str, str] = {}
     if directory is not None:
         homes = dict(directory.rows("SELECT username, shard FROM homes"))
@@ -319,7 +318,7 @@ def check_homes(
                 "SELECT username FROM accounts ORDER BY username"
             ):
                 if is_guest(user):
-                    continue  # They live where their session is.
+                    continue  # Guests have no directory entry.
                 known = home_name(user)
                 if known in lives:
                     chapter.wrong.append(

@@ -1,22 +1,25 @@
-"""The cluster on simulated time, network and disk: one seed is one history.
+"""A deterministic simulator: the cluster on simulated time, network and disks.
+
+The same seed always produces the same history.
 
 Read in this order::
 
-    world.py      hosts whose whole outside comes from one seed
-    process.py    one life of a process: awake, asleep, gone
-    clock.py      time that moves from event to event
-    network.py    links, delays, cuts
-    transport.py  one end of a stream, as Twisted's protocols see it
-    endpoints.py  who listens, and how a simulated host connects
-    disk.py       real SQLite in memory, simulated durations, power cuts
-    release.py    another release, loaded beside this one
-    cluster.py    every replica of a configuration, each on a host of its own
-    options.py    what one run is like, drawn from its seed
-    faults/       what is done to it
-    checks/       what must hold of it
-    run.py        one run: faults for some time, then peace and a verdict
+    world.py      hosts whose environment is determined by one seed
+    process.py    a process that can be paused and killed
+    clock.py      time that jumps from one event to the next
+    network.py    links with delays, losses and cuts
+    transport.py  a TCP transport for Twisted protocols
+    endpoints.py  listening ports and connection attempts
+    disk.py       in-memory SQLite with latency and power cuts
+    release.py    loads an older release for upgrade tests
+    cluster.py    real replicas, one per simulated host
+    options.py    the options of a run, drawn from its seed
+    faults/       fault injection
+    checks/       invariants and reference models
+    run.py        one run: inject faults, heal them, check the results
 
-Its customers, and what they must not have seen, are
-:mod:`cartnet.verification.workload`'s. It hands the production classes their
-:class:`~cartnet.base.environment.Seams`; nothing in the product imports it.
+The customers and the checks on their responses are in
+:mod:`cartnet.verification.workload`. The simulator passes its own
+:class:`~cartnet.base.environment.Seams` to the production classes, which never import
+it.
 """

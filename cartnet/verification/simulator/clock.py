@@ -1,4 +1,4 @@
-"""Simulated time: it stands still while code runs, and moves from event to event."""
+"""Simulated time, which stands still while code runs and jumps between events."""
 
 # ruff: noqa: N802, A002 - the names are those of Twisted's interfaces.
 
@@ -18,22 +18,23 @@ if TYPE_CHECKING:
 
 
 LATE_SECONDS: Final = 1e-9
-"""By which calls are late on a host whose clock drifts: by its own clock, which rounds
-in another way, they would otherwise be too early at times, again and again."""
+"""Extra delay for timers on a drifting clock. Without it, rounding could make a timer
+fire slightly early by the host's clock, and be rescheduled forever.
+"""
 
 CALLS_AT_ONCE_MAX: Final = 100_000
-"""More calls at one instant are a loop that would never end."""
+"""More calls than this at one instant indicate an infinite loop."""
 
 
 @implementer(IReactorTime)
 class SimulatedClock:
-    """A heap of delayed calls; those due at one instant run as they were scheduled.
+    """A heap of delayed calls. Calls due at the same time run in scheduling order.
 
-    :class:`twisted.internet.task.Clock` sorts its whole list at every ``callLater`` and
-    runs all that an ``advance`` passes over at its end; both are wrong for a simulation
-    of hours.
+    :class:`twisted.internet.task.Clock` is unsuitable for long simulations. It sorts
+    its whole list on every ``callLater``, and ``advance`` runs all due calls at the
+    final time instead of at their own.
 
-    :ivar events: how many calls have been run.
+    :ivar events: the number of calls run so far.
     """
 
     def __init__(self) -> None:
@@ -64,15 +65,15 @@ class SimulatedClock:
         )
 
     def again(self, call: DelayedCall) -> None:
-        """Have a call that did not happen when it was due happen now."""
+        """Reschedule a call that was missed, so that it runs now."""
         if call.active():
             call.time, call.delayed_time = self._now, 0
             self._push(call)
 
     def step(self) -> bool:
-        """Run the next call; say whether there was one.
+        """Run the next call, and return whether there was one.
 
-        What the call raises goes through: a callback that fails is a bug of ours.
+        Exceptions propagate, because a failing callback is a bug.
         """
         call = self._next()
         if call is None:
@@ -88,7 +89,7 @@ class SimulatedClock:
         return True
 
     def run_until(self, end: float) -> None:
-        """Run every call due at or before ``end`` (in seconds), then stand there."""
+        """Run every call due at or before ``end``, then set the time to ``end``."""
         assert end >= self._now
         while (call := self._next()) is not None and call.getTime() <= end:
             self.step()
@@ -98,7 +99,7 @@ class SimulatedClock:
         self.run_until(self._now + seconds)
 
     def run_while(self, condition: Callable[[], bool], *, seconds_max: float) -> bool:
-        """Run as long as ``condition`` holds; say whether it ended within the time."""
+        """Run while ``condition`` holds. Return whether it became false in time."""
         end = self._now + seconds_max
         while condition():
             call = self._next()
@@ -113,12 +114,12 @@ class SimulatedClock:
         heapq.heappush(self._heap, (call.getTime(), self._scheduled, call))
 
     def _next(self) -> DelayedCall | None:
-        """The call at the heap's head, once those cancelled or moved are gone."""
+        """Return the earliest call, skipping cancelled and rescheduled heap entries."""
         heap = self._heap
         while heap:
             due, _, call = heap[0]
-            # A call moved to an earlier time has been pushed a second time; one moved
-            # to a later time is still where it was.
+            # A call moved to an earlier time has been pushed a second time. A call
+            # moved to a later time still has its old heap entry.
             if call.cancelled or call.called or due > call.getTime():
                 heapq.heappop(heap)
             elif due < call.getTime():
@@ -131,15 +132,15 @@ class SimulatedClock:
 
 
 def _cancelled(call: DelayedCall) -> None:
-    """Leave a cancelled call in the heap: finding it there costs more."""
+    """Leave a cancelled call in the heap, which is cheaper than finding it."""
 
 
 @implementer(IReactorTime)
 class HostClock:
-    """One process's view of the simulated time: its calls sleep and die with it.
+    """One process's clock. Its timers pause and die with the process.
 
-    :ivar rate: its seconds in one true second. (A call that is moved is moved by true
-        seconds: the difference is of no account.)
+    :ivar rate: the seconds that it counts per true second. Rescheduling a call ignores
+        the rate; the error is negligible.
     """
 
     def __init__(
@@ -167,7 +168,8 @@ class HostClock:
 
     def _due(self, call: DelayedCall, function: Callable[[], object]) -> None:
         if self._process.asleep:
-            # It can still be cancelled, by what happens first once the process wakes.
+            # The call can still be cancelled by an earlier event once the process
+            # resumes.
             call.called = 0
             self._process.enter(self._clock.again, call)
         else:

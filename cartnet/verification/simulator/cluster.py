@@ -1,4 +1,4 @@
-"""A cluster of real replicas in a simulated world, each on a host of its own."""
+"""A cluster of real replicas in a simulated world, one replica per host."""
 
 from __future__ import annotations
 
@@ -65,14 +65,14 @@ password = {OPERATOR_PASSWORD}
 """
 
 CALL_SECONDS_MAX = 30.0
-"""A call that is not answered by then is a bug: each has its own time-out."""
+"""Every call has its own timeout, so a call that takes longer than this is a bug."""
 
 FORMER_CLIENTS: Final = 0.3
-"""How many customers call as the former release does, where there is one."""
+"""The fraction of customers that use the old release's client during an upgrade."""
 
 
 class QuickHasher:
-    """A salted hash of passwords that costs nothing: the simulator's time is dear."""
+    """A fast, insecure password hasher that keeps simulations quick."""
 
     dummy: Final = "-"
 
@@ -87,11 +87,11 @@ class QuickHasher:
 
 
 class SimulatedLogs:
-    """Gives replicas their loggers, and keeps what they log (for ``Logs``).
+    """Stands in for ``Logs``: provides replicas' loggers and collects their output.
 
-    :ivar lines: what was said, with its time.
-    :ivar failures: the tracebacks among it.
-    :ivar trace: told each line as well, if anybody is.
+    :ivar lines: every logged line, with its simulated time.
+    :ivar failures: the failures that were logged.
+    :ivar trace: an optional callback that also receives each line.
     """
 
     def __init__(self, world: World) -> None:
@@ -114,8 +114,10 @@ class SimulatedLogs:
 
     @contextmanager
     def unhandled(self) -> Iterator[None]:
-        """Meanwhile keep what Twisted itself logs as well: errors that nobody handles,
-        once the Deferreds that have them are collected."""
+        """Also collect the failures that Twisted logs while the context is active.
+
+        Twisted logs an unhandled error when its Deferred is garbage-collected.
+        """
 
         @implementer(ILogObserver)
         def observe(event: LogEvent) -> None:
@@ -130,28 +132,31 @@ class SimulatedLogs:
 
 
 class _Operator:
-    """Who has proved the cluster's secret
-    (:class:`cartnet.replication.replica.interfaces.Caller`)."""
+    """A ``Caller`` that has authenticated with the cluster's secret."""
 
     trusted = True
     address = ""
 
 
 class SimulatedCluster:
-    """Every replica of a configuration.
+    """Starts, kills and inspects the replicas of one configuration.
 
-    :ivar topology: all that have a host: members, removed ones, and those to be added.
-    :ivar rosters: the last committed one of each group that has one, by the checkers.
-    :ivar changes: whether members may change, so that processes ask who they are.
-    :ivar books: of these processes, by host.
-    :ivar provided: told of each host that comes later.
-    :ivar replicas: those that run, by name.
-    :ivar started: told of each replica before it starts.
-    :ivar stopped: told of each replica that stops by itself for its disk.
-    :ivar stepped: told, after each step of a replica, whose it was.
-    :ivar former: the release that the cluster is upgraded from, if any.
-    :ivar behind: the hosts that have the former release; from their next start on.
-    :ivar checked_first_bytes: with a larger file a replica starts unchecked.
+    :ivar topology: all replicas that have a host, including removed and future members.
+    :ivar committed_configurations: each group's last committed cluster configuration,
+        as recorded by the checkers.
+    :ivar has_member_changes: whether members may change, so that processes run
+        discovery.
+    :ivar membership_views: each process's view of the members, by host.
+    :ivar on_host_added: called with the group and name of each host that is added
+        later.
+    :ivar replicas: the running replicas, by name.
+    :ivar on_start: called with each replica before it starts.
+    :ivar on_disk_failure: called with each replica that stops itself because of its
+        disk.
+    :ivar on_step: called with a replica after each of its steps.
+    :ivar old_release: the release that the cluster is upgraded from, if any.
+    :ivar old_hosts: the hosts that run the old release when they next start.
+    :ivar checked_first_bytes: a replica with a larger file starts without verifying it.
     """
 
     def __init__(
@@ -162,7 +167,7 @@ class SimulatedCluster:
         former: Release | None = None,
         terms: Terms | None = None,
     ) -> None:
-        """:param terms: the shop's; a configuration counts in minutes."""
+        """:param terms: overrides the shop's terms, to allow very short deadlines."""
         self.world = World(seed, new_link)
         self.configuration = parse(configuration, "simulated")
         if terms is not None:
@@ -189,7 +194,7 @@ class SimulatedCluster:
                 self.world.host(member.name, member.address)
 
     def start(self, *names: str) -> None:
-        """Start these replicas, by default all of them."""
+        """Start the named replicas, or all replicas if none is named."""
         for name in names or self.topology.names:
             assert name not in self.replicas, f"{name} runs already"
             replica = self.replicas[name] = self._make(name)
@@ -204,7 +209,7 @@ class SimulatedCluster:
             replica.failed.addErrback(self._failed, replica)
 
     def _make(self, name: str) -> Replica:
-        """Put together a replica of the release that its host has."""
+        """Build a replica of the release that is installed on its host."""
         seams, logs = self.world.hosts[name].seams, cast("Logs", self.logs)
         if name not in self.behind:
             return Replicas(
@@ -219,7 +224,7 @@ class SimulatedCluster:
         return self.former.replica(name, self._written, seams, logs, QuickHasher())
 
     def _book(self, host: str, plan: Plan) -> Book | None:
-        """The book of a host's process, which keeps it up to date from now on."""
+        """Return a host's membership view, and start discovery on first use."""
         if self.changes and host not in self.books:
             book = self.books[host] = Book(plan.configuration.topology)
             seams = self.seams(host)
@@ -228,9 +233,11 @@ class SimulatedCluster:
         return self.books.get(host)
 
     def provide(self, group_name: str, *, first: bool = False) -> Member:
-        """Set a host up for a group's next name; only its configuration has it.
+        """Create a host for a group's next replica.
 
-        :param first: its address is preferred to the founders'.
+        Only the new host's configuration lists the new replica.
+
+        :param first: give it an address that is preferred to the initial members'.
         """
         group = self.topology.group(group_name)
         number = self.topology.groups.index(group)
@@ -245,7 +252,7 @@ class SimulatedCluster:
         return member
 
     def retire(self, name: str) -> None:
-        """Stop a replica for good, and write ``-`` for it on every host."""
+        """Stop a replica permanently and mark its slot vacant on every host."""
         if name in self.replicas:
             self.kill(name)
         group = self.topology.group_of(name)
@@ -262,13 +269,13 @@ class SimulatedCluster:
         self.topology = self.configuration.topology
 
     def roster(self, group: str) -> Roster:
-        """Who the members of a group are."""
+        """Return a group's last committed cluster configuration."""
         first = self._founded.group(group)
         members = {member.name: member.address for member in first.members}
         return self.rosters.get(group) or Roster(members, (), first.places, 0)
 
     def ask(self, replica: str, call: str, /, **args: str) -> Deferred[Any]:
-        """Have an operator's request reach a replica at this very moment."""
+        """Deliver an operator's request to a replica at once, bypassing the network."""
         request = Request(id=1, call=call, args=msgspec.Raw(msgspec.json.encode(args)))
         asked = maybeDeferred(self.replicas[replica].call, request, _Operator())
         if self.stepped is not None:
@@ -276,19 +283,21 @@ class SimulatedCluster:
         return asked
 
     def _refused(self, reason: Failure, replica: Replica) -> Failure | None:
-        """The former release takes no file that a later one has opened."""
+        """Treat it as expected when the old release rejects an upgraded file."""
         if replica.name not in self.behind or reason.check(StartError) is None:
             return reason
         self.world.clock.callLater(0, self._end, replica)
         return None
 
     def _failed(self, reason: Failure, replica: Replica) -> None:
-        """A replica has stopped by itself: with an unfit file it begins anew."""
+        """Handle a replica that stopped itself, rebuilding its file if it asks for
+        that.
+        """
         if not (replica.file_is_lost or replica.tries_again):
             self.logs.failures.append(reason)
             return
         try:
-            # Of one that was killed in the act the disk is another process's.
+            # If the replica was killed meanwhile, the disk belongs to its successor.
             runs = self.replicas.get(replica.name) is replica
             if self.stopped is not None and runs:
                 self.stopped(replica)
@@ -304,23 +313,24 @@ class SimulatedCluster:
             self.start(replica.name)
 
     def _end(self, replica: Replica) -> None:
-        """Its process ends, until somebody has mended its disk and starts it."""
+        """End a replica's process. The nemesis restarts it later."""
         if self.replicas.get(replica.name) is replica:
             self.kill(replica.name)
             if replica.file_is_lost:
                 self.world.hosts[replica.name].disk.wipe()
 
     def kill(self, *names: str, power_lost: bool = False) -> None:
-        """End these processes, as SIGKILL or a power cut does."""
+        """Kill the named replicas, as SIGKILL or a power cut would."""
         for name in names:
             del self.replicas[name]
             self.books.pop(name, None)
             self.world.hosts[name].crash(power_lost=power_lost)
 
     def all_count(self, group: str) -> bool:
-        """Whether all members of a group run, with files that count for all of them.
+        """Return whether all members of a group run and count towards its quorum.
 
-        One with an old copy of a file that was replaced believes in it for a while.
+        Every member's view is checked, because a replica that started on an old copy of
+        a replaced file believes for a while that it counts.
         """
         roster = self.roster(group)
         return all(
@@ -334,7 +344,9 @@ class SimulatedCluster:
         )
 
     def leader(self, group: str) -> str | None:
-        """Who may serve, by its own belief; of two the one of the greater term."""
+        """Name the replica that believes it leads. If several do, the highest term
+        wins.
+        """
         leaders = [
             replica
             for name, replica in self.replicas.items()
@@ -347,7 +359,7 @@ class SimulatedCluster:
         self.check()
 
     def run_until(self, condition: Callable[[], bool], *, seconds_max: float) -> float:
-        """Run until ``condition`` holds; say how many seconds that took."""
+        """Run until ``condition`` holds, and return the elapsed simulated seconds."""
         start = self.world.clock.seconds()
         came = self.world.clock.run_while(
             lambda: not condition(), seconds_max=seconds_max
@@ -364,11 +376,11 @@ class SimulatedCluster:
         )
 
     def client(self, group: str = "lb", name: str = "client") -> GroupClient:
-        """A client of a group, on a host of its own."""
+        """Create a client for one group, on the host ``name``."""
         return self.clients(name)[group]
 
     def clients(self, host: str = "client") -> dict[str, GroupClient]:
-        """Clients of all groups, on one host of their own."""
+        """Create a client for each group, on the given host."""
         seams = self.seams(host)
         if self.former is not None:
             chance = self.random(f"{host} release").random()
@@ -378,11 +390,11 @@ class SimulatedCluster:
         return group_clients(self.configuration, seams, host, book=book)
 
     def seams(self, host: str) -> Seams:
-        """What a customer's host has of an outside."""
+        """Return the environment of a customer's host."""
         return self.world.host(host).seams
 
     def random(self, purpose: str) -> Random:
-        """The stream of chance for one purpose of a customer's."""
+        """Return the random stream for the given purpose."""
         return self.world.random(purpose)
 
     def do(self, work: Awaitable[T]) -> T:
@@ -395,12 +407,12 @@ class SimulatedCluster:
         return cast("T", outcome[0])
 
     def check(self) -> None:
-        """No replica may have met a bug of ours."""
+        """Raise the first failure that a replica has logged, if any."""
         for failure in self.logs.failures:
             failure.raiseException()
 
     def tables(self, name: str) -> dict[str, list[Any]]:
-        """What a replica's machine holds: every table but the storage's own."""
+        """Return the rows of a replica's state machine tables, by table name."""
         cursor = self.cursor(name)
         cursor.execute("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY 1")
         own = OWN_TABLES
@@ -408,18 +420,18 @@ class SimulatedCluster:
         return {table: _rows(cursor, table) for table in found}
 
     def plain_cursor(self, name: str) -> sqlite3.Cursor:
-        """A replica's file, for whoever looks on."""
+        """Return a cursor on a replica's file that bypasses fault hooks."""
         file = self.world.hosts[name].disk.files[self._plan.database(name)]
         return file.plain_cursor()
 
     def cursor(self, name: str) -> Any:
-        """A replica's file, as any other program sees and changes it."""
+        """Return a cursor on a replica's file that triggers fault hooks."""
         file = self.world.hosts[name].disk.files[self._plan.database(name)]
         return file.connection.cursor()
 
 
 def _having(plan: Plan, group: Group) -> Plan:
-    """The same, with another line for a group in the configuration."""
+    """Return a copy of ``plan`` in which ``group`` replaces the group of that name."""
     topology = plan.configuration.topology.having(group)
     return Plan(replace(plan.configuration, topology=topology), topology.names)
 

@@ -1,4 +1,4 @@
-"""Simulated disks: real SQLite in memory, jobs that take simulated time, power cuts."""
+"""Simulated disks: in-memory SQLite with simulated latency and power cuts."""
 
 from __future__ import annotations
 
@@ -28,9 +28,11 @@ Hook = Callable[[str], None]
 
 
 class Killed(BaseException):
-    """The process ends at this very statement: nobody hears what becomes of the job.
+    """Raised by a hook to kill the process at the current SQL statement.
 
-    :ivar end: ends it, once the job is over.
+    The job's result is never delivered.
+
+    :ivar end: kills the process; it is called after the job has unwound.
     """
 
     def __init__(self, end: Callable[[], None]) -> None:
@@ -39,40 +41,40 @@ class Killed(BaseException):
 
 
 LEVEL_FULL: Final = 2
-"""From this ``PRAGMA synchronous`` on a WAL is synced with each transaction."""
+"""At this ``PRAGMA synchronous`` level and above, every commit syncs the WAL."""
 
 
 @dataclass
 class Speed:
-    """What a disk takes: seconds, the means of exponential distributions."""
+    """The mean durations of a job and of a sync, in seconds (exponentially
+    distributed).
+    """
 
     job: float = 0.000_2
     sync: float = 0.001
 
 
 class SimulatedDisk:
-    """One host's disk (:class:`cartnet.base.environment.Disk`); its files outlive its
-    processes.
+    """One host's ``Disk``. Its files survive the host's processes.
 
-    Each hook is added by somebody who takes it off again, and leaves others alone.
+    Code that adds a hook must remove that hook, and no other.
 
-    :ivar files: what is on it.
-    :ivar marks: the epochs of the marks beside them; they outlast a :meth:`wipe`.
-    :ivar before: hooks that are called with each statement before it runs; what one
-        raises, the statement raises (a full disk, an error, :class:`Killed`).
-    :ivar after: likewise, once it has run.
-    :ivar synced: hooks that are called when a job was synced, before its process hears
-        of it.
-    :ivar written: called when a job of a writer is over, and synced if it had to be,
-        before its process hears of it; the checkers' own.
-    :ivar process: whose disk it is for now.
-    :ivar refused: whether it has failed a statement of that process.
-    :ivar hurt: whether its files are old, or damaged: they are until it is wiped.
-    :ivar generation: counts how often its files were replaced by others, or damaged.
-    :ivar tearing: a power cut takes what is not synced, or the end of it; a sync that
-        is not over has synced nothing.
-    :ivar lost: counts power cuts that took something; ``torn`` those that left a part
-        of what was not synced.
+    :ivar files: the database files, by path.
+    :ivar marks: the epoch in each database's marker file. Markers survive :meth:`wipe`.
+    :ivar before: hooks called before each SQL statement. If a hook raises (a full disk,
+        an I/O error, :class:`Killed`), the statement raises the same exception.
+    :ivar after: hooks called after each SQL statement, which may also raise.
+    :ivar after_sync: hooks called after a job's sync, before its result is delivered.
+    :ivar on_written: the checkers' callback. It runs after each write job and its sync,
+        before the result is delivered.
+    :ivar process: the process that currently uses the disk.
+    :ivar has_failed_statement: whether a hook has failed a statement of that process.
+    :ivar damaged: whether the files are old copies or corrupt. Only a wipe resets this.
+    :ivar generation: incremented whenever the files are wiped, replaced or corrupted.
+    :ivar tearing: if set, the next power cut loses all or the last part of the unsynced
+        writes. An unfinished sync protects nothing.
+    :ivar lost: the number of power cuts that lost data. ``torn`` counts those that kept
+        a part of the unsynced writes.
     """
 
     def __init__(self, clock: SimulatedClock, random: Random, speed: Speed) -> None:
@@ -81,7 +83,7 @@ class SimulatedDisk:
         self.speed = speed
         self.files: dict[Path, File] = {}
         self.marks: dict[Path, int] = {}
-        # Sets that keep their order.
+        # These dicts serve as ordered sets.
         self.before: dict[Hook, None] = {}
         self.after: dict[Hook, None] = {}
         self.synced: dict[Callable[[], None], None] = {}
@@ -96,11 +98,11 @@ class SimulatedDisk:
         self._workers: dict[SimulatedWorker, None] = {}
 
     def stall(self, seconds: float) -> None:
-        """Have no sync that begins from now on end before so many seconds are over."""
+        """Keep every new sync from finishing until ``seconds`` from now."""
         self._stalled_until = self.clock.seconds() + seconds
 
     def go_on(self) -> None:
-        """End the stall, and the syncs that it has held up."""
+        """End the stall and let the delayed syncs finish."""
         self._stalled_until = 0.0
         for sync in self._stalled:
             if sync.active():
@@ -109,11 +111,11 @@ class SimulatedDisk:
 
     @property
     def sync_seconds_min(self) -> float:
-        """What a sync takes at least that begins now."""
+        """The minimum duration of a sync that starts now."""
         return max(0.0, self._stalled_until - self.clock.seconds())
 
     def stalled(self, sync: DelayedCall) -> None:
-        """The end of a sync that has begun in a stall."""
+        """Register a stalled sync, so that :meth:`end_stall` can finish it."""
         self._stalled.append(sync)
 
     def open(self, path: Path, *, read_only: bool) -> SimulatedWorker:
@@ -132,14 +134,13 @@ class SimulatedDisk:
         return self.marks.get(path)
 
     def rest(self) -> None:
-        """A job takes no time of anybody's."""
+        """Do nothing: a simulated job uses no CPU time, so it need not yield."""
 
     def closed(self, worker: SimulatedWorker) -> None:
         self._workers.pop(worker, None)
 
     def crash(self, *, power_lost: bool) -> None:
-        """End every job and connection unheard; a power cut also takes, or spares, what
-        was not synced."""
+        """Drop all jobs and connections. A power cut may also lose unsynced writes."""
         self.process.end()
         self.process = Process()
         self.refused = False
@@ -151,27 +152,26 @@ class SimulatedDisk:
         self.tearing = False
 
     def copy(self) -> dict[Path, bytes]:
-        """What every file holds; call it between a crash and a start."""
+        """Return the contents of every file. Call this only while no process runs."""
         assert not self._workers
         return {path: file.connection.image() for path, file in self.files.items()}
 
     def restore(self, copy: dict[Path, bytes]) -> None:
-        """Put a copy, old or damaged, in place of every file; call it between a crash
-        and a start."""
+        """Replace all files with an old or corrupt copy, while no process runs."""
         assert not self._workers
         self.generation += 1
         self.hurt = True
         self.files = {path: File(self, image) for path, image in copy.items()}
 
     def wipe(self) -> None:
-        """Lose every file; call it between a crash and a start."""
+        """Delete all files. Call this only while no process runs."""
         assert not self._workers
         self.generation += 1
         self.hurt = False
         self.files.clear()
 
     def call(self, hooks: dict[Hook, None], sql: str) -> None:
-        """Tell hooks of a statement, each of which may fail it."""
+        """Call each hook with an SQL statement. A hook may raise to fail it."""
         try:
             for hook in tuple(hooks):
                 hook(sql)
@@ -186,7 +186,8 @@ class Cursor(sqlite3.Cursor):
     @override
     def execute(self, sql: str, parameters: Any = (), /) -> Cursor:
         if sql.startswith("INSERT") and not self.connection.in_transaction:
-            # SQLite does the same by itself; faults have to meet that commit, too.
+            # SQLite would commit implicitly. Commit explicitly so that fault hooks see
+            # it.
             self.execute("BEGIN IMMEDIATE")
             self.execute(sql, parameters)
             return self.execute("COMMIT")
@@ -204,7 +205,7 @@ class Cursor(sqlite3.Cursor):
 
 
 class Connection(sqlite3.Connection):
-    """A connection whose file hears of every statement before it runs."""
+    """A connection that reports every statement to its file's hooks."""
 
     file: File
 
@@ -214,7 +215,7 @@ class Connection(sqlite3.Connection):
 
     @override
     def close(self) -> None:
-        """Do nothing: the database lives in this connection, the workers end."""
+        """Do nothing: closing the connection would destroy the in-memory database."""
 
     def notice(self, sql: str) -> None:
         self.file.notice(sql)
@@ -223,18 +224,20 @@ class Connection(sqlite3.Connection):
         self.file.noticed(sql)
 
     def plain_cursor(self) -> sqlite3.Cursor:
-        """One whose statements nobody is told of."""
+        """Return a cursor whose statements bypass the hooks."""
         return super().cursor(sqlite3.Cursor)
 
     def image(self) -> bytes:
-        """All that is committed, damaged or not; nothing while it is empty."""
+        """Serialise the committed database, even if corrupt. An empty one gives
+        ``b""``.
+        """
         try:
             return self.serialize()
         except sqlite3.OperationalError:
             return b""
 
     def level(self) -> int:
-        """The value of ``PRAGMA synchronous``."""
+        """Return the value of ``PRAGMA synchronous``."""
         found = self.plain_cursor().execute("PRAGMA synchronous").fetchone()
         level = found[0]
         assert isinstance(level, int)
@@ -242,23 +245,24 @@ class Connection(sqlite3.Connection):
 
 
 class File:
-    """One SQLite file. Its workers share a connection, job after job.
+    """One SQLite file, whose workers take turns on a single connection.
 
-    A job happens at one simulated instant, so that no other sees half of it, as in WAL.
+    A job runs at one simulated instant, so no other job sees it half done, as in WAL
+    mode.
     """
 
     def __init__(self, disk: SimulatedDisk, image: bytes | None = None) -> None:
         self.interrupted = False
         self._reads = False
         self.disk = disk
-        # What a power cut may leave, oldest first: empty where nothing can be lost.
+        # The images that a power cut may leave, oldest first. Empty if all is synced.
         self._left: list[bytes] = []
         self._connect(image)
 
     def run(self, job: Job, *, read_only: bool) -> tuple[Any, bool]:
-        """Run a job; give its result or Failure, and whether it synced something.
+        """Run a job. Return its result or Failure, and whether it needs a sync.
 
-        :raises Incorrect: a check of what the job does has found something.
+        :raises GuaranteeViolation: a check on the job's statements failed.
         """
         self._level_at_commit = 0
         self._reads = read_only
@@ -270,7 +274,7 @@ class File:
             assert not self.connection.in_transaction, "a job ends its transaction"
             synced = self._level_at_commit >= LEVEL_FULL and not read_only
         except Incorrect:
-            raise  # What a check has found: no error of the disk's.
+            raise  # A failed check must not look like a disk error.
         except BaseException:
             result, synced = Failure(), False
             self.connection.rollback()
@@ -280,27 +284,27 @@ class File:
         return result, synced
 
     def synced(self) -> None:
-        """All that was committed is safe."""
+        """Record that everything committed so far is durable."""
         self._left.clear()
 
     @property
     def is_safe(self) -> bool:
-        """Whether a power cut would take nothing of what is committed."""
+        """Whether everything committed would survive a power cut."""
         return not self._left
 
     def plain_cursor(self) -> sqlite3.Cursor:
-        """For whoever looks on, unnoticed."""
+        """Return a cursor whose statements bypass the hooks."""
         return self.connection.plain_cursor()
 
     def notice(self, sql: str) -> None:
         head = sql.lstrip()[:18].upper()
-        # A reader's COMMIT touches no disk.
+        # A reader's COMMIT does not touch the disk.
         if not (self._reads and head.startswith("COMMIT")):
             self.disk.call(self.disk.before, sql)
         if self.interrupted and not head.startswith("ROLLBACK"):
             raise sqlite3.OperationalError("interrupted")
         if head.startswith("PRAGMA SYNCHRONOUS"):
-            # Whatever is committed at a lower level may be lost from here on.
+            # From now on, commits at a lower level may be lost.
             if not self._left:
                 self._left.append(self.connection.image())
         elif head.startswith("COMMIT"):
@@ -311,8 +315,11 @@ class File:
             self.disk.call(self.disk.after, sql)
 
     def crash(self, *, lose_unsynced: bool) -> None:
-        """Roll back what is open; with ``lose_unsynced`` to the last sync, or to where
-        the disk was with what followed it."""
+        """Roll back the open transaction.
+
+        With ``lose_unsynced``, also revert to the last sync or to a random commit after
+        it.
+        """
         self.connection.rollback()
         image = self.connection.image()
         if lose_unsynced and self._left:
@@ -329,11 +336,11 @@ class File:
             ":memory:",
             isolation_level=None,
             factory=Connection,
-            # Whichever thread collects it closes it.
+            # Any thread may garbage-collect the connection and close it.
             check_same_thread=False,
         )
         self.connection.file = weakref.proxy(self)
-        # With the disk that it is on, at the latest.
+        # Close the connection at the latest when this file is garbage-collected.
         self._close = weakref.finalize(self, sqlite3.Connection.close, self.connection)
         self.interrupted = False
         if image:
@@ -341,10 +348,11 @@ class File:
 
 
 class SimulatedWorker:
-    """A thread with its connection (:class:`cartnet.base.environment.Worker`).
+    """A simulated ``Worker``: a database thread with its connection.
 
-    A job runs when its time is over; its result is heard after the sync, if it had one.
-    A crash in between leaves what was committed, and nobody told.
+    A job runs after a simulated delay, and its result is delivered after its sync, if
+    it needs one. A crash in between leaves the commit in the file without delivering
+    the result.
     """
 
     def __init__(self, disk: SimulatedDisk, file: File, read_only: bool) -> None:
@@ -371,7 +379,7 @@ class SimulatedWorker:
         assert self._closing is None
         self._closing = Deferred()
         if not self._process.alive:
-            # A coroutine of its that is being collected must not wait any more.
+            # A dead process's coroutine is being garbage-collected and must not wait.
             self._closing.callback(None)
         self._next()
         return self._closing

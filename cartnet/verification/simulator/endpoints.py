@@ -1,4 +1,4 @@
-"""A simulated network: who listens, how hosts connect, and every connection."""
+"""Simulated TCP endpoints: listening ports and connection attempts."""
 
 # ruff: noqa: N802, N803 - the names are those of Twisted's interfaces.
 
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class SimulatedNetwork(Links):
-    """The hosts' links, ports and connections; one object a simulated world."""
+    """All links, listening ports and connections of one simulated world."""
 
     def __init__(
         self,
@@ -49,16 +49,18 @@ class SimulatedNetwork(Links):
         self._ephemeral_port = 40_000
 
     def place(self, host: str, address: str) -> None:
-        """Say where ``address`` is, so that links to it exist while nobody listens."""
+        """Assign ``address`` to a host, so that it is reachable before anything
+        listens.
+        """
         self._homes[address] = host
         self._ips.setdefault(host, split(address)[0])
 
     def ends(self, host: str | None = None) -> list[Transport]:
-        """The living ends of connections: all, or those of one host, oldest first."""
+        """Return the open transports of one host, or of all hosts, oldest first."""
         return [end for end in self.living if host is None or end.local == host]
 
     def crash(self, host: str) -> None:
-        """End a host's process: its ports close, and its peers' connections break."""
+        """Close a crashed host's ports and reset its connections."""
         for address, port in list(self._ports.items()):
             if port.host == host:
                 del self._ports[address]
@@ -66,7 +68,7 @@ class SimulatedNetwork(Links):
             end.vanish()
 
     def woke(self, host: str) -> None:
-        """Give a process that slept what has come meanwhile."""
+        """Deliver the data that arrived while a host's process was paused."""
         for end in self.ends(host):
             end.deliver()
 
@@ -74,7 +76,7 @@ class SimulatedNetwork(Links):
         return address in self._ports
 
     def home(self, address: str) -> str:
-        """The host at ``address``; an unknown one is a host of its own."""
+        """Return the host that has ``address``. An unknown address is its own host."""
         return self._homes.get(address, address)
 
     def ip(self, host: str) -> str:
@@ -100,8 +102,7 @@ class SimulatedNetwork(Links):
 
 
 class HostNetwork:
-    """The network as one host's process uses it
-    (:class:`cartnet.base.environment.Network`)."""
+    """The ``Network`` of one simulated process."""
 
     def __init__(self, network: SimulatedNetwork, host: str) -> None:
         self.host = host
@@ -115,13 +116,13 @@ class HostNetwork:
         return SimulatedServerEndpoint(self._network, self.host, address)
 
     def crash(self) -> None:
-        """Make nothing of the attempts that are under way: their process is gone."""
+        """Abandon the process's pending connection attempts."""
         self.alive = False
 
 
 @implementer(IListeningPort)
 class SimulatedPort:
-    """A listening port; connections outlive it."""
+    """A listening port. Closing it leaves its connections open."""
 
     def __init__(
         self,
@@ -179,7 +180,7 @@ class SimulatedClientEndpoint:
 
 
 class Attempt:
-    """One connection being made: there and back, then both ends are established."""
+    """A connection attempt, which takes one round trip to establish both sides."""
 
     def __init__(
         self,
@@ -203,7 +204,7 @@ class Attempt:
         return self._made
 
     def _reach(self) -> None:
-        """The other host hears of it."""
+        """Handle the connection request when it reaches the target host."""
         if self._over:
             return
         port = self._network.port(self._address)
@@ -230,7 +231,7 @@ class Attempt:
             far.establish(protocol)
 
     def _establish(self, near: Transport) -> None:
-        """The answer is back."""
+        """Complete the connection when the target's reply arrives."""
         if self._over or not self._process.alive:
             near.vanish()
             return
@@ -260,7 +261,7 @@ class Attempt:
 
     def _end(self) -> None:
         self._over = True
-        # A process may have slept until after it was over.
+        # The timeout may have fired while the process was paused.
         if self._patience.active():
             self._patience.cancel()
 

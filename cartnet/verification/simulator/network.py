@@ -1,4 +1,4 @@
-"""The links between simulated hosts: delays, losses and cuts."""
+"""The links between simulated hosts, with their delays, losses and cuts."""
 
 from __future__ import annotations
 
@@ -13,21 +13,23 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.process import Process
 
 Cut = Literal["held", "lost"]
-"""What a cut link does with bytes: hold them until it is healed, as TCP's repetitions
-would, or lose them write by write, as a replica does that was told to be isolated."""
+"""The effect of a cut link on data. ``held`` delays it until the link is healed, as TCP
+retransmission would. ``lost`` drops each write, as an isolated replica does.
+"""
 
 
 @dataclass
 class Link:
-    """One direction between two hosts.
+    """One direction of the path between two hosts.
 
-    :ivar delay_min: seconds that everything takes.
-    :ivar delay_mean: seconds, the mean of what comes on top (exponential).
-    :ivar loss: how likely a write is lost whole: for protocols of one line a write.
-    :ivar lost: what those begin with that may be; by default, whatever is sent.
-    :ivar split: how likely a write arrives in two pieces.
+    :ivar delay_min: the minimum delay, in seconds.
+    :ivar delay_mean: the mean of an additional, exponentially distributed delay.
+    :ivar loss: the probability that a whole write is dropped. This suits protocols that
+        send one line per write.
+    :ivar loss_prefix: only writes that start with these bytes can be dropped.
+    :ivar split: the probability that a write arrives in two parts.
     :ivar random: the link's own random stream, so that traffic on other links does not
-        change its delays, losses and splits. :meth:`Links.link` sets it.
+        change its delays, losses and splits. :meth:`LinkLayer.link` sets it.
     """
 
     delay_min: float = 0.000_2
@@ -41,18 +43,19 @@ class Link:
 
 
 class Links:
-    """What carries bytes between the hosts, and knows nothing of connections.
+    """Carries bytes between hosts. Connections are built on top of it.
 
     :param random: returns the random stream of the given name.
-    :ivar trace: told of all that arrives: from, to, bytes.
-    :ivar writes: how many there were; ``writes_lost`` of them never arrive.
-    :ivar processes: those of the hosts; one that sleeps is given nothing.
-    :ivar user_timeout: seconds after which the end that dialled gives a connection up,
-        if what it wrote cannot be acknowledged, or is not read (RFC 5482); None where
-        operating systems know nothing of that, and it waits for the heal.
-    :ivar heals: how often :meth:`heal` was called.
-    :ivar before_write: hooks, by host, that are called with each of its writes before
-        it is made, and may crash it; each is taken off by who added it.
+    :ivar trace: called with the source, target and data of every delivery.
+    :ivar writes: the number of writes so far; ``writes_lost`` counts the dropped ones.
+    :ivar processes: each host's process. Nothing is delivered to a paused process.
+    :ivar user_timeout: the TCP user timeout (RFC 5482), in seconds. The connecting side
+        closes a connection whose writes stay unacknowledged or unread for this long.
+        None simulates a system without it, where the connection waits until the link is
+        healed.
+    :ivar heal_count: the number of calls to :meth:`heal`.
+    :ivar before_write: hooks by host, called before each of its writes. A hook may
+        crash the host. Code that adds a hook must also remove it.
     """
 
     def __init__(
@@ -74,7 +77,9 @@ class Links:
         self._links: dict[tuple[str, str], Link] = {}
 
     def link(self, source: str, target: str) -> Link:
-        """The link from one host to another (or to itself)."""
+        """Return the link from one host to another (or to itself), creating it if
+        needed.
+        """
         found = self._links.get((source, target))
         if found is None:
             found = self._links[source, target] = self._new_link()
@@ -84,7 +89,7 @@ class Links:
     def cut(
         self, sources: Iterable[str], targets: Iterable[str], how: Cut = "held"
     ) -> None:
-        """Let nothing pass from ``sources`` to ``targets``; the way back stays open."""
+        """Block traffic from ``sources`` to ``targets``, in that direction only."""
         targets = tuple(targets)
         for source in sources:
             for target in targets:
@@ -92,7 +97,7 @@ class Links:
                     self.link(source, target).cut = how
 
     def partition(self, *sides: Iterable[str], how: Cut = "held") -> None:
-        """Cut each two of these sides off from each other, both ways."""
+        """Block all traffic between the given sides, in both directions."""
         hosts = [tuple(side) for side in sides]
         for one in hosts:
             for other in hosts:
@@ -100,7 +105,7 @@ class Links:
                     self.cut(one, other, how)
 
     def heal(self) -> None:
-        """Restore every link; what was held arrives after a delay of its own."""
+        """Restore every link. Held data arrives after a newly drawn delay."""
         self.heals += 1
         for link in self._links.values():
             link.cut = None
@@ -111,7 +116,7 @@ class Links:
         return host in self.processes and self.processes[host].asleep
 
     def renew(self) -> None:
-        """Have every link take as long as it did at first, and lose nothing."""
+        """Reset every link's delay and loss rate to its initial value."""
         for link in self._links.values():
             usual = self._new_link()
             link.delay_min, link.delay_mean = usual.delay_min, usual.delay_mean
@@ -120,7 +125,7 @@ class Links:
     # --- For endpoints and transports ----------------------------------------------
 
     def loses(self, source: str, target: str, data: bytes = b"") -> bool:
-        """Decide whether what is sent now, data or a handshake's, will never arrive."""
+        """Decide whether to drop a write or handshake packet that is sent now."""
         link = self.link(source, target)
         return link.cut == "lost" or (
             link.loss > 0
@@ -129,12 +134,16 @@ class Links:
         )
 
     def holds(self, one: str, other: str) -> bool:
-        """Whether what is sent between two hosts, or its acknowledgement, is held."""
+        """Return whether a cut is holding traffic between two hosts, in either
+        direction.
+        """
         ways = self.link(one, other), self.link(other, one)
         return any(way.cut == "held" for way in ways)
 
     def carry(self, source: str, target: str, arrive: Callable[[], None]) -> None:
-        """Let ``arrive`` happen after the link's delay, or after its heal."""
+        """Call ``arrive`` after the link's delay. If the link is cut, wait until it
+        heals.
+        """
         link = self.link(source, target)
         if link.cut is not None:
             link.held.append(lambda: self.carry(source, target, arrive))

@@ -1,7 +1,7 @@
-"""What one run is like: drawn from its seed, so that each run stresses other things.
+"""The options of a simulation run, drawn at random from its seed.
 
-After "swarm testing" (Groce et al., 2012): leaving features out at random finds more
-than having all of them in every run.
+This follows "swarm testing" (Groce et al., 2012): leaving features out at random finds
+more bugs than enabling all of them in every run.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ GROUP_SIZES: Final = (1, 2, 3, 3, 3, 3, 3, 4, 5, 5)
 WORKING_SETS: Final = (1, 20, OBJECTS_KEPT_MAX, OBJECTS_KEPT_MAX)
 
 TIMINGS: Final = ((0.1, 0.6), (0.1, 0.6), (0.05, 0.3), (0.1, 1.0), (0.2, 0.8))
-"""Heartbeat and election timeout, in seconds."""
+"""Pairs of heartbeat interval and election timeout, in seconds."""
 
 FAULTS: Final = (
     "crash",
@@ -68,41 +68,43 @@ FAULTS: Final = (
     "lossy link",
     "pause all",
 )
-"""Every kind of fault; a run has some of them."""
+"""All fault kinds. Each run enables a random subset."""
 
 FAULT_SHARES: Final = (0.1, 0.2, 0.45)
-"""How many of all kinds a run has: with few, each of them strikes often."""
+"""The fraction of fault kinds that a run enables. With fewer kinds, each occurs more
+often.
+"""
 
 CHANGING: Final = 0.4
-"""In how many of the runs without an upgrade the members change."""
+"""The probability that a run without an upgrade adds and removes members."""
 
 UPGRADED: Final = 1 / 3
-"""How many runs begin with another release, where there is one."""
+"""The probability that a run starts on an older release, if one is given."""
 
 
 @dataclass(frozen=True)
 class Options:
-    """How one run's cluster is made, used and troubled.
+    """The cluster layout, workload and faults of one run.
 
-    :ivar sizes: replicas by group.
-    :ivar delay_min: of links, as ``delay_mean`` and ``split`` (:class:`Link`).
-    :ivar disk: how fast disks are.
-    :ivar objects_kept: how many objects a replica keeps in memory.
-    :ivar many_digests: members record digests every few entries, in long turns.
-    :ivar target: the one group that is troubled, None for all of them.
-    :ivar faults: which kinds there are.
+    :ivar sizes: the number of replicas in each group.
+    :ivar delay_min: see :class:`Link`, also for ``delay_mean`` and ``split``.
+    :ivar disk: the speed of all disks.
+    :ivar objects_kept: the size of each replica's object cache.
+    :ivar many_digests: whether replicas record a digest every few entries.
+    :ivar target: the only group that gets faults, or None for all groups.
+    :ivar faults: the enabled fault kinds.
     :ivar pause_seconds: the mean time between two faults.
-    :ivar users: of customers, as ``think_seconds`` and ``stock`` (:class:`Demand`).
-    :ivar drift: by what share of the true time replicas' clocks are too fast or slow,
-        at most.
-    :ivar faults_while_forming: whether faults begin before the groups have formed.
-    :ivar user_timeout: whether the end that dialled gives up a connection without
-        acknowledgements, as it does on Linux.
-    :ivar former: where the release is that the cluster is upgraded from, None where it
-        has always had this one.
-    :ivar large_files: whether replicas start unchecked, unless bytes are flipped.
-    :ivar changes: whether members are added and removed; never during an upgrade.
-    :ivar sale: as ``roaming``, ``following`` and ``terms`` (:class:`Demand`).
+    :ivar users: see :class:`LoadProfile`, also for ``think_seconds`` and ``stock``.
+    :ivar drift: the maximum rate error of a replica's clock, as a fraction.
+    :ivar faults_while_forming: whether faults are also injected during bootstrap.
+    :ivar user_timeout: whether the connecting side closes a connection whose writes
+        stay unacknowledged, as on Linux.
+    :ivar former: the directory of the release to upgrade from, or None for no upgrade.
+    :ivar large_files: whether replicas start without verifying their files first, as
+        they do with large files. Ignored if the "flipped byte" fault is enabled.
+    :ivar changes: whether members are added and removed. Ignored during an upgrade.
+    :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following`` and
+        ``terms``.
     """
 
     sizes: dict[str, int]
@@ -136,7 +138,7 @@ class Options:
 
     @property
     def configuration(self) -> str:
-        """The cluster's ``cartnet.ini``."""
+        """The text of the cluster's ``cartnet.ini``."""
         sections = [
             "[cluster]\nname = simulated\ndata = nowhere\n"
             "secret = a secret of simulated replicas only\n"
@@ -156,7 +158,7 @@ class Options:
 
     @property
     def demand(self) -> Demand:
-        """What customers ask of it."""
+        """The load that customers put on the cluster."""
         return Demand(
             self.users,
             self.think_seconds,
@@ -169,11 +171,11 @@ class Options:
         )
 
     def link(self) -> Link:
-        """A link as they are while nothing is done to them."""
+        """Create a link with this run's normal, fault-free behaviour."""
         return Link(self.delay_min, self.delay_mean, split=self.split)
 
     def lines(self) -> list[str]:
-        """What was drawn, for people."""
+        """Format the options for display, one per line."""
         told = []
         for each in fields(self):
             value = getattr(self, each.name)
@@ -186,9 +188,9 @@ class Options:
 
 
 def draw(seed: int, former: Path | None = None) -> Options:
-    """The options of a seed.
+    """Generate the options for a seed.
 
-    :param former: where another release is, which some runs begin with.
+    :param former: the directory of an older release, which some runs start on.
     """
     random = Random(f"{seed} options")
     share = Random(f"{seed} faults").choice(FAULT_SHARES)
@@ -197,7 +199,7 @@ def draw(seed: int, former: Path | None = None) -> Options:
     sizes = {group: random.choice(GROUP_SIZES) for group in groups}
     target = random.choice(groups) if random.random() < 0.5 else None
     if target is not None:
-        # The others are only there to be used: small ones are cheap.
+        # The other groups get no faults, so keep them small and fast to simulate.
         sizes = {g: n if g == target else min(n, 3) for g, n in sizes.items()}
     heartbeat, election_timeout = random.choice(TIMINGS)
     drawn = Options(
@@ -236,13 +238,13 @@ def draw(seed: int, former: Path | None = None) -> Options:
 
 
 def _terms(seed: int, *, is_sale: bool) -> Terms | None:
-    """On which terms orders are sold, where somebody sees to them."""
+    """Generate payment, shipping and tax terms, or None to skip order handling."""
     random = Random(f"{seed} terms")
     if random.random() < 0.4:
         return None
     payment_seconds = random.choice((0, 2, 5, 10))
     return Terms(
-        # What is not paid in time could be bought once more.
+        # In a flash sale, stock from an expired order could be bought a second time.
         payment_seconds=0 if is_sale else payment_seconds,
         shipping=random.choice((None, 0, 390)),
         shipping_free_from=random.choice((None, 1_000)),

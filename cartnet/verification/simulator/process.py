@@ -1,4 +1,4 @@
-"""One life of a simulated host's process: awake, asleep, or gone."""
+"""A simulated process, which is running, paused or dead."""
 
 from __future__ import annotations
 
@@ -8,11 +8,12 @@ from typing import Any
 
 
 class Process:
-    """What happens to a process happens through here, one thing after another.
+    """The gate through which every event of one process passes.
 
-    Asleep (SIGSTOP) it lets all wait, in order; once it has ended nothing happens.
+    While the process is paused (as by SIGSTOP), events queue up in order. After it has
+    ended, they are dropped.
 
-    :ivar stepped: called after each thing that has happened, for whoever looks on.
+    :ivar on_step: called after each event, so that checkers can inspect the process.
     """
 
     def __init__(self) -> None:
@@ -22,14 +23,14 @@ class Process:
         self._waiting: deque[tuple[Callable[..., object], tuple[Any, ...]]] = deque()
 
     def enter(self, function: Callable[..., object], *args: Any) -> None:
-        """Let this happen now, or once the process is awake, or never."""
+        """Run ``function`` now, queue it if paused, or drop it after a crash."""
         if not self.alive:
             return
         if self.asleep:
             self._waiting.append((function, args))
             return
         function(*args)
-        # Whatever happened may have been its end.
+        # The function may have killed the process.
         if self.alive and self.stepped is not None:
             self.stepped()
 
@@ -37,7 +38,7 @@ class Process:
         self.asleep = True
 
     def wake(self) -> None:
-        """Go on, first with all that has waited."""
+        """Resume the process and run the queued events."""
         self.asleep = False
         while self._waiting and self.alive and not self.asleep:
             function, args = self._waiting.popleft()

@@ -1,8 +1,9 @@
-"""Another release of cartnet, loaded beside this one.
+"""Loads an older release of cartnet into the same process as this one.
 
-A cluster is upgraded process by process, so for a while both releases serve together.
-The other one's modules are imported under a package name of their own, and what they
-import of each other is looked for there. It gets the same simulated outside.
+A cluster is upgraded one process at a time, so two releases serve together for a while.
+The older release is imported under a separate package name, and its own ``import
+cartnet`` statements are redirected to that package. It runs in the same simulated
+environment as this release.
 """
 
 from __future__ import annotations
@@ -46,21 +47,23 @@ OURS: Final = "cartnet"
 _NUMBERS: Final = count()
 
 CAUGHT: Final = (("errors", Refused), ("storage.owner", StartError))
-"""What both releases raise, with its module: whoever catches ours catches theirs."""
+"""Exceptions that both releases raise, each with its module in the older release. The
+older class is made a subclass of ours, so that our ``except`` clauses catch it.
+"""
 
 
 class Release:
-    """What a simulated cluster needs of another release.
+    """An older release, from which a simulated cluster builds replicas and clients.
 
     :ivar newest_version: the newest format version that the release supports.
     """
 
     def __init__(self, folder: Path) -> None:
-        """:param folder: in which its package is."""
+        """:param folder: the parent directory of the release's ``cartnet`` package."""
         self._package = f"{OURS}_beside_{next(_NUMBERS)}"
         sys.meta_path.insert(0, _Finder(self._package, folder / OURS))
         for module, ours in CAUGHT:
-            # Before anything else imports it from there.
+            # Replace the class before another module of the release imports it.
             name, place = ours.__name__, self.module(module)
             setattr(place, name, type(name, (getattr(place, name), ours), {}))
         self.newest_version: int = versions.FIRST
@@ -68,11 +71,11 @@ class Release:
             self.newest_version = self.module("versions").NEWEST
 
     def module(self, name: str) -> Any:
-        """Import a module of the release by its own name, such as ``wire.hello``."""
+        """Import one of the release's modules, such as ``wire.hello``."""
         return import_module(f"{self._package}.{name}")
 
     def sync_error(self) -> Exception:
-        """Return the exception by which this release learns that a sync failed."""
+        """Return the exception that reports a failed sync to this release."""
         if self.newest_version == versions.FIRST:
             return sqlite3.OperationalError("disk I/O error")
         bases = (self.module("storage.syncs").SyncFailed, SyncFailed)
@@ -82,8 +85,7 @@ class Release:
     def replica(
         self, name: str, configuration: str, seams: Seams, logs: Logs, hasher: Hasher
     ) -> Replica:
-        """Put a replica together, as :meth:`cartnet.server.roles.Replicas.make`
-        does."""
+        """Build a replica of this release."""
         configured = self._configured(configuration)
         plan = self.module("topology.placement").Plan(
             configured, configured.topology.names
@@ -97,17 +99,17 @@ class Release:
 
         def heard(sender: str, message: PeerMessage) -> None:
             if type(message).__module__ == messages.__name__:
-                # The simulator plays messages again, as this release reads them.
+                # Replayed messages are instances of our classes, so convert them.
                 message = decode(encode_message(message))
             take(sender, message)
 
         def failed(reason: Failure) -> Failure:
-            # Which this release's replicas say themselves.
+            # Replicas of later releases set these attributes themselves.
             replica.file_is_lost = replica.begins_anew
             replica.tries_again = is_disk_trouble(reason)
             return reason
 
-        replica.peer_message = heard  # type: ignore[method-assign] # of this one alone
+        replica.peer_message = heard  # type: ignore[method-assign]
         if self.newest_version == versions.FIRST:
             replica.file_is_lost = replica.tries_again = False
             replica.failed.addErrback(failed)
@@ -116,8 +118,7 @@ class Release:
     def clients(
         self, configuration: str, seams: Seams, host: str
     ) -> dict[str, GroupClient]:
-        """Clients of all groups, as :func:`cartnet.server.roles.group_clients` makes
-        them."""
+        """Build this release's client for each group."""
         made: dict[str, GroupClient] = self.module("roles").group_clients(
             self._configured(configuration), seams, host
         )
@@ -129,12 +130,12 @@ class Release:
 
 @cache
 def load(folder: Path) -> Release:
-    """Load a release, once a process."""
+    """Load a release, at most once per process."""
     return Release(folder)
 
 
 class _Finder(MetaPathFinder):
-    """Finds a folder's modules under another package name than theirs."""
+    """Finds a release's modules under a different package name."""
 
     def __init__(self, package: str, folder: Path) -> None:
         self._package = package
@@ -166,7 +167,7 @@ class _Finder(MetaPathFinder):
         names: Sequence[str] = (),
         level: int = 0,
     ) -> ModuleType:
-        """What ``import`` does in these modules."""
+        """Implement ``import`` so that ``cartnet`` refers to the older release."""
         package, dot, rest = name.partition(".")
         if package == OURS:
             name = self._package + dot + rest
@@ -174,7 +175,7 @@ class _Finder(MetaPathFinder):
 
 
 class _Loader(SourceFileLoader):
-    """Runs a module with built-in functions of its own."""
+    """Executes a module with a custom set of builtins."""
 
     def __init__(self, name: str, path: str, known: dict[str, Any]) -> None:
         super().__init__(name, path)

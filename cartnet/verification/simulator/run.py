@@ -1,4 +1,4 @@
-"""One run: a cluster, its customers, faults for some time, then peace and a verdict."""
+"""One simulation run: inject faults under load, heal them, check the results."""
 
 from __future__ import annotations
 
@@ -33,33 +33,39 @@ if TYPE_CHECKING:
 FORMING_SECONDS_MAX: Final = 10.0
 FORMING_FAULTS_SECONDS: Final = 2.0
 FORMING_PAUSE_SECONDS: Final = 0.05
-"""The mean time between two faults while groups would form, which is soon done."""
+"""The mean time between faults during bootstrap, which is over quickly."""
 
 SERVING_SECONDS_MAX: Final = 5.0
 SETTLING_SECONDS_MAX: Final = 30.0
-"""How long after all was healed the groups may take to accept writes; and all replicas
-to count and to be equal, with no order pending."""
+"""Time allowed after healing for all replicas to rejoin and converge, and for all
+pending orders to finish.
+"""
 
 ANSWERING_SECONDS_MAX: Final = LOGIN_DELAY_SECONDS_MAX + SERVING_SECONDS_MAX
-"""After that all customers know what came of what they asked for: one with too many
-failed logins was told to wait."""
+"""Time allowed for all customers to learn the outcome of their requests. It includes
+the delay imposed on a customer after too many failed logins.
+"""
 
 RAISING_SECONDS_MAX: Final = 3.0
-"""Once all members count, and have the new release, how long their groups may take to
-speak its version."""
+"""Time allowed for groups to upgrade their format version, once all members have
+rejoined and run the new release.
+"""
 
 EXPIRING_SECONDS_MAX: Final = 3.0
-"""How long after its time an order that is not paid may be there: 2 s, and what is left
-of a second, since logs count in whole ones."""
+"""How long an unpaid order may outlive its deadline: 2 s, plus up to 1 s because log
+time counts whole seconds.
+"""
 
 LAST_SECONDS_MAX: Final = 1.0
-"""What customers have written last is everywhere this long after, at the latest."""
+"""Time allowed for the customers' last writes to reach every replica."""
 
 SALE_SECONDS_MAX: Final = 60.0
-"""After that, how long it may take to buy all that is left."""
+"""Time allowed for customers to buy the remaining stock of a flash sale."""
 
 PREFERRED_SECONDS_MAX: Final = 90.0
-"""Repeated hand-overs back off to a minute: so long until the preferred lead again."""
+"""Time allowed for the preferred replicas to regain leadership. Repeated leadership
+transfers back off for up to a minute.
+"""
 
 
 RARE: Final = (
@@ -76,17 +82,17 @@ RARE: Final = (
     "a bad message: ",
     "a line may have at most",
 )
-"""What replicas log on paths that are seldom taken: a search should reach all."""
+"""Log messages from rarely taken code paths. A long search should reach them all."""
 
 
 @dataclass
 class Outcome:
-    """What came of one seed.
+    """The result of running one seed.
 
-    :ivar status: 0 clean, 127 a crash, 128 something did not come to pass, 129 a
-        guarantee was broken.
-    :ivar told: what went wrong, empty where nothing did.
-    :ivar virtual_seconds: how long the history is.
+    :ivar status: 0 for success, 127 for a crash, 128 for a missed liveness deadline,
+        129 for a violated guarantee.
+    :ivar error: a description of the failure; empty on success.
+    :ivar virtual_seconds: the simulated duration of the run.
     """
 
     seed: int
@@ -98,7 +104,7 @@ class Outcome:
 
 
 class Run:
-    """One seed's run under its options."""
+    """A simulation of one seed with the given options."""
 
     def __init__(
         self, seed: int, options: Options, trace: Callable[[str], None] | None = None
@@ -108,8 +114,8 @@ class Run:
         self.cluster = SimulatedCluster(
             seed, options.configuration, options.link, former, options.terms
         )
-        # Who serves from damaged rows before they are checked may answer wrongly: a
-        # known limit, which the checks would find.
+        # A replica that serves before verifying its file may return damaged rows. That
+        # is a known limit, and the checks would report it.
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
         self.cluster.changes = options.changes and former is None
@@ -144,9 +150,12 @@ class Run:
             self.tally.faults["clock drift (a run)"] += 1
 
     def run(self, minutes: float) -> Outcome:
-        """Faults for so many minutes, then peace; never raises what it finds."""
+        """Inject faults for ``minutes``, then heal them and run the final checks.
+
+        Failures are returned in the outcome, never raised.
+        """
         told, status = "", 0
-        gc.collect()  # What earlier runs in this process have left is not this one's.
+        gc.collect()  # Do not blame this run for an earlier run's unhandled errors.
         bounds = MonkeyPatcher((tables, "OBJECTS_KEPT_MAX", self._options.objects_kept))
         if self._options.many_digests:
             bounds.addPatch(digest, "DIGEST_ENTRIES_BATCHED", 32)
@@ -179,12 +188,13 @@ class Run:
             self.safety(60 * minutes)
             self.liveness()
         except Stuck:
-            # A broken guarantee, if the logs show one, is the worse of the two.
+            # A violated guarantee is worse than a timeout, so report that if there is
+            # one.
             self.checks.check_logs(self.crowd)
             raise
 
     def safety(self, seconds: float) -> None:
-        """Customers and faults; everything is looked at after each step."""
+        """Run the workload under faults, checking invariants after every step."""
         cluster = self.cluster
         if self.rollout is not None:
             self.rollout.begin(seconds)
@@ -208,7 +218,7 @@ class Run:
                 self.rollout.go_on()
 
     def liveness(self) -> None:
-        """All is healed: what must come to pass then does, in time."""
+        """Heal all faults, then check that each liveness property holds in time."""
         if self.rollout is not None:
             self.rollout.end()
         self.nemesis.heal()
@@ -250,7 +260,7 @@ class Run:
             raised = "S4 all groups speak the newest version"
             self._await(raised, RAISING_SECONDS_MAX, self._outdated)
         equal = "S4 S8 O4 replicas are equal, no order is pending"
-        # Only then do the tables have what the last checkouts hold.
+        # The last checkouts' holds are in the tables only after convergence.
         self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled, healed)
         self._await(
             "I3 I7 nothing is held that nobody pays, 2 s after its time",
@@ -271,7 +281,7 @@ class Run:
         self._await("nothing piles up", SILENCE_SECONDS_MAX, self._excess)
         if self._options.lexical:
             self._await("R11 the preferred lead", PREFERRED_SECONDS_MAX, self._usurped)
-            # A new leader may have had something to say.
+            # A new leader may have appended entries.
             self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled)
 
     def _await(
@@ -281,10 +291,11 @@ class Run:
         missing: Callable[[], str | None],
         since: float | None = None,
     ) -> None:
-        """Run until nothing is missing.
+        """Advance the simulation until ``missing`` returns None.
 
-        :param since: from when on it may take so long; by default from now on.
-        :raises Stuck: it was in vain.
+        :param missing: returns a description of what is still unmet, or None.
+        :param since: the time from which ``seconds_max`` counts; by default, now.
+        :raises LivenessTimeout: the deadline passed.
         """
         clock = self.cluster.world.clock
         began = clock.seconds() if since is None else since
@@ -300,13 +311,13 @@ class Run:
         return excess(self.cluster)
 
     def _uncounted(self) -> str | None:
-        """In which groups not all members count, with the files that they have now."""
+        """Name the groups in which some member does not count towards the quorum."""
         groups = [group.name for group in self.cluster.topology.groups]
         without = [name for name in groups if not self.cluster.all_count(name)]
         return ", ".join(without) or None
 
     def _outdated(self) -> str | None:
-        """Who does not speak the newest version yet."""
+        """Name the replicas that are not yet at the newest format version."""
         replicas = self.cluster.replicas.values()
         behind = [each.name for each in replicas if each.version != versions.NEWEST]
         return ", ".join(behind) or None
@@ -338,7 +349,7 @@ class Run:
         return f"the books end at {bookkeeper.place}, the feed at {places}"
 
     def _unshown(self) -> str | None:
-        """Whose page does not show the cart as it is."""
+        """Describe the first cart page that differs from the stored cart, if any."""
         for device in self.crowd.devices:
             if device.page is None:
                 continue

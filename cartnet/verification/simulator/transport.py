@@ -1,4 +1,4 @@
-"""One end of a simulated stream, as Twisted's protocols see a TCP connection."""
+"""A simulated TCP transport for Twisted protocols."""
 
 # ruff: noqa: N802 - the names are those of Twisted's interfaces.
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.network import Links
 
 SOCKET_BUFFER_BYTES: Final = 64 * 1024
-"""What the operating systems hold of a stream; the rest waits in the sender."""
+"""The amount of a stream that kernel buffers hold. The rest waits in the sender."""
 
 PRODUCER_BUFFER_BYTES: Final = 64 * 1024
 """A producer is paused once more than this waits in the sender, as in Twisted."""
@@ -33,13 +33,15 @@ PRODUCER_BUFFER_BYTES: Final = 64 * 1024
 
 @implementer(ITCPTransport, IConsumer, IPushProducer)
 class Transport:
-    """Bytes arrive in order, each write after its link's delay, until one end closes.
+    """One side of a connection. Writes arrive in order, after the link's delay.
 
-    :param living: all ends that are established, this one too while it is.
-    :ivar local: the host of this end; ``remote`` that of the other.
-    :ivar dialled: whether this is the end that dialled.
-    :ivar unread: bytes written here that the other end has not yet been given.
-    :ivar spoil: what the way does to the next write, in place of carrying it as it is.
+    :param open_transports: the set of established transports. This one adds and removes
+        itself.
+    :ivar local: this side's host; ``remote`` is the other side's host.
+    :ivar is_client: whether this side opened the connection.
+    :ivar unread: the number of bytes written here and not yet delivered to the other
+        side.
+    :ivar tamper: if set, transforms the next write before it is sent.
     """
 
     def __init__(
@@ -61,20 +63,21 @@ class Transport:
         self._living = living
         self._host, self._peer = host, peer
         self._protocol: IProtocol | None = None
-        # What is under way to this end, in order. An arrival says that one more may be
-        # delivered, not which: so a stream stays in order whatever its delays are.
+        # Data in flight to this side, in order. Each arrival releases the next item,
+        # whichever write it was scheduled for, so random delays never reorder the
+        # stream.
         self._incoming: deque[bytes | type[Exception]] = deque()
         self._arrived = 0
         self._paused = False
         self._producer: IPushProducer | None = None
         self._producer_paused = False
-        # How many bytes were taken of this end, and how many heals there had been when
-        # it last wrote into a cut.
+        # The number of bytes that the peer has consumed, and the network's heal count
+        # when this side last wrote to a cut link.
         self._taken, self._cut_written = 0, -1
         self._unacknowledged: tuple[str, int] | None = None
 
     def establish(self, protocol: IProtocol) -> None:
-        """Begin: what has arrived before this is delivered after it."""
+        """Connect ``protocol``, then deliver any data that has already arrived."""
         self._living[self] = None
         self._protocol = protocol
         protocol.makeConnection(self)
@@ -136,7 +139,7 @@ class Transport:
     def stopProducing(self) -> None:
         self.loseConnection()
 
-    # --- Ending --------------------------------------------------------------------
+    # --- Closing -------------------------------------------------------------------
 
     def loseConnection(self) -> None:
         if not self.disconnecting:
@@ -149,28 +152,27 @@ class Transport:
         self._network.clock.callLater(0, self._abort)
 
     def reset(self) -> None:
-        """Break the connection from without, as a router on the way would."""
+        """Break the connection on both sides, as a router sending RST would."""
         for end in (self, self.other):
             self._network.clock.callLater(0, end._lose, ConnectionLost)
 
     def break_off(self) -> None:
-        """Lose the connection at this end alone: the other hears of it as late as its
-        link lets it, after all that was under way."""
+        """Close this side only. The peer finds out after the data in flight arrives."""
         if not self.disconnected:
             self._say(ConnectionLost)
             self._lose(ConnectionLost)
 
     def vanish(self) -> None:
-        """End without a word to the protocol, whose process is gone; reset the peer."""
+        """Reset the peer without notifying the protocol, whose process died."""
         if not self.disconnected:
             self._end()
             self._say(ConnectionLost)
 
-    # --- Facts ---------------------------------------------------------------------
+    # --- Properties ----------------------------------------------------------------
 
     @property
     def is_established(self) -> bool:
-        """Whether a protocol has this end, and it has not ended."""
+        """Whether a protocol is connected to this transport and it is still open."""
         return self._protocol is not None and not self.disconnected
 
     def getPeer(self) -> IPv4Address:
@@ -180,13 +182,13 @@ class Transport:
         return self._host
 
     def setTcpNoDelay(self, enabled: bool) -> None:
-        """Nothing waits for more to be written here."""
+        """Do nothing: simulated writes are never coalesced."""
 
     def getTcpNoDelay(self) -> bool:
         return True
 
     def setTcpKeepAlive(self, enabled: bool) -> None:
-        """A dead peer is found by what is written to it alone."""
+        """Do nothing: in the simulation, only a write detects a dead peer."""
 
     def getTcpKeepAlive(self) -> bool:
         return False
@@ -194,7 +196,7 @@ class Transport:
     def loseWriteConnection(self) -> None:
         self.loseConnection()
 
-    # --- Inside --------------------------------------------------------------------
+    # --- Internals -----------------------------------------------------------------
 
     def _send(self, what: bytes | type[Exception]) -> None:
         if isinstance(what, bytes):
@@ -216,14 +218,16 @@ class Transport:
     def _waited(self) -> None:
         before, self._unacknowledged = self._unacknowledged, None
         if self._what_is_unacknowledged() == before:
-            # The other end is told once it writes. What the cut holds arrives there
-            # after the heal all the same, which is harsher than TCP.
+            # The peer finds out when it next writes. Data held by the cut still arrives
+            # after healing, which is harsher than real TCP.
             self._lose(ConnectionLost)
         elif not self.disconnected:
             self._wait_for_acknowledgement()
 
     def _what_is_unacknowledged(self) -> tuple[str, int] | None:
-        """A mark that changes with each acknowledgement; None where none is awaited."""
+        """Return a value that changes with each acknowledgement, or None if none is
+        due.
+        """
         heals = self._network.heals
         if self._cut_written == heals:
             return "cut", heals
@@ -232,7 +236,7 @@ class Transport:
         return None
 
     def _say(self, ending: type[Exception]) -> None:
-        """Tell the other end that this one has ended, unless the link loses it."""
+        """Notify the peer of the close, unless the link drops the packet."""
         if not self.other.disconnected and not self._network.loses(
             self.local, self.remote
         ):
@@ -243,7 +247,7 @@ class Transport:
         self.deliver()
 
     def deliver(self) -> None:
-        """Give the protocol what has arrived, if it reads."""
+        """Pass the data that has arrived to the protocol, if it is reading."""
         while self._arrived and (self.disconnected or self._reads):
             self._arrived -= 1
             what = self._incoming.popleft()
@@ -263,7 +267,8 @@ class Transport:
     def _deliver_bytes(self, data: bytes) -> None:
         self.other._consumed(len(data))
         if self.disconnected:
-            self._say(ConnectionLost)  # As a kernel does for a process that is gone.
+            # The kernel resets a connection whose process is gone.
+            self._say(ConnectionLost)
             return
         self._network.trace(self.remote, self.local, data)
         assert self._protocol is not None
@@ -292,7 +297,7 @@ class Transport:
 
     def _close(self) -> None:
         if self.disconnected or self.unread > SOCKET_BUFFER_BYTES:
-            return  # It closes once the rest has been taken: see _drained.
+            return  # _drained() closes it once the peer has consumed the rest.
         self._say(ConnectionDone)
         self._lose(ConnectionDone)
 

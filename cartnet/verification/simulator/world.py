@@ -1,5 +1,4 @@
-"""A simulated world: hosts whose outside (:class:`cartnet.base.environment.Seams`) is
-one seed."""
+"""The simulated world: hosts whose whole environment is determined by one seed."""
 
 from __future__ import annotations
 
@@ -17,21 +16,21 @@ from cartnet.verification.simulator.endpoints import HostNetwork, SimulatedNetwo
 from cartnet.verification.simulator.network import Link
 
 EPOCH: Final = 1_750_000_000
-"""The simulated wall clocks' Unix time at the beginning, in seconds."""
+"""The Unix time on the simulated wall clocks when a run starts."""
 
 COMPUTATION_SECONDS: Final = 0.03
-"""The mean of what a call off the reactor takes (a password's hash)."""
+"""The mean duration of a call in a thread, such as hashing a password."""
 
 
 class World:
-    """Everything outside the product, made from ``seed``.
+    """The clock, network and hosts of a simulation, all driven by ``seed``.
 
-    Each purpose draws from a stream of its own, so that one more draw somewhere does
-    not change what happens elsewhere.
+    Each purpose has its own random stream, so that an extra draw in one place does not
+    change what happens elsewhere.
 
-    :ivar clock: the true time; hosts have clocks of their own.
-    :ivar hosts: those that exist, by name.
-    :ivar heard: those who are told of all that arrives: from, to, bytes.
+    :ivar clock: the true time. Each host also has its own clock.
+    :ivar hosts: all hosts, by name.
+    :ivar delivery_observers: called with the source, target and data of every delivery.
     """
 
     def __init__(self, seed: int, new_link: Callable[[], Link] = Link) -> None:
@@ -45,12 +44,12 @@ class World:
         )
 
     def random(self, purpose: str) -> Random:
-        """The stream of chance for one purpose."""
-        # Seeding with text hashes it with SHA-512, whatever PYTHONHASHSEED is.
+        """Return a new random stream for the given purpose."""
+        # A string seed is hashed with SHA-512, so PYTHONHASHSEED has no effect.
         return Random(f"{self.seed} {purpose}")
 
     def host(self, name: str, address: str | None = None) -> Host:
-        """The host ``name``, made at its first mention; ``address`` will be there."""
+        """Get or create the named host, and assign ``address`` to it."""
         if name not in self.hosts:
             self.hosts[name] = Host(self, name)
         if address is not None:
@@ -58,12 +57,12 @@ class World:
         return self.hosts[name]
 
     def record(self, *what: object) -> None:
-        """Make ``what`` part of the history; its ``repr`` must not hold an address."""
+        """Add an event to the digest. Its ``repr`` must be deterministic."""
         self._history.update(f"{self.clock.seconds():.9f} {what!r}\n".encode())
 
     @property
     def digest(self) -> str:
-        """A hash of all that has arrived or been recorded, with its time."""
+        """A hash of every delivery and recorded event so far, with its time."""
         return self._history.hexdigest()
 
     def _arrived(self, source: str, target: str, data: bytes) -> None:
@@ -75,9 +74,9 @@ class World:
 class Host:
     """A machine that runs one process at a time.
 
-    :ivar wall_offset: seconds by which its wall clock is wrong.
-    :ivar slept: seconds that its monotonic clock has not counted.
-    :ivar process: the one that runs on it now.
+    :ivar wall_offset: the error of its wall clock, in seconds.
+    :ivar slept: the seconds spent suspended, which its monotonic clock did not count.
+    :ivar process: the current process.
     """
 
     def __init__(self, world: World, name: str) -> None:
@@ -92,16 +91,15 @@ class Host:
         self._begin()
 
     def drift(self, rate: float) -> None:
-        """Have its monotonic clock go so fast; call it before anything happens."""
+        """Set the rate of the monotonic clock. Call this before the run starts."""
         assert self._world.clock.events == 0
         self._clock_rate = self._clock.rate = rate
 
     def crash(self, *, power_lost: bool = False) -> None:
-        """End the process at once; what it asked for before it never comes.
+        """Kill the process at once and set up the environment for its successor.
 
-        Its timers and callbacks die, its connections are reset, its files stay; a power
-        cut may also take from them what was not synced. :attr:`seams` is then a new
-        process's.
+        Timers and callbacks are dropped and connections are reset. Files remain,
+        although a power cut may lose unsynced writes.
         """
         self.process.end()
         self._network.crash()
@@ -112,12 +110,12 @@ class Host:
         self._begin()
 
     def pause(self) -> None:
-        """Let the process hang, as SIGSTOP does: its sockets stay, all else waits."""
+        """Pause the process, as SIGSTOP does. Its sockets stay open."""
         self._world.record("pause", self.name)
         self.process.sleep()
 
     def resume(self) -> None:
-        """Let it go on, with what has waited first."""
+        """Resume the process, starting with the events that queued up."""
         self._world.record("resume", self.name)
         self.process.wake()
         self._world.network.woke(self.name)
@@ -141,7 +139,7 @@ class Host:
         )
 
     def seconds(self) -> float:
-        """Its uptime (:class:`cartnet.base.environment.Stopwatch`)."""
+        """Return the host's uptime, including time spent suspended."""
         return self._clock.seconds() + self.slept
 
     def _wall(self) -> float:

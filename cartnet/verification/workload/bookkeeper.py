@@ -1,4 +1,4 @@
-"""Who keeps books of a shop: every event of its orders, once, and in one order."""
+"""Reads the order feed and checks that each event appears once, in a fixed order."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.load_profile import Demand
 
 ATTENTION_SECONDS: Final = 3.0
-"""How long the feed is followed, in the mean, until the bookkeeper leaves."""
+"""The mean time that the reader stays subscribed before it disconnects."""
 
 VARYING: Final = frozenset({"pay_by", "currency", "decimals", "access_key"})
 """Fields that may differ between two readings of an event. ``pay_by`` disappears once
@@ -23,11 +23,11 @@ the order is paid or cancelled; the others appear with the upgrade to version 7.
 
 
 class Bookkeeper(Caller):
-    """Follows the feed of orders, leaves, and goes on where it was; or reads pages.
+    """Subscribes to the order feed, disconnects, pages through it and resubscribes.
 
-    :ivar events: each event's order, by its place.
-    :ivar place: the last one that it has read.
-    :ivar stopping: it is to leave no more.
+    :ivar events: the order in each event, by feed offset.
+    :ivar offset: the offset of the last event read.
+    :ivar stopping: set this to make the reader stay subscribed from now on.
     """
 
     def __init__(self, means: Means, demand: Demand) -> None:
@@ -51,7 +51,7 @@ class Bookkeeper(Caller):
             assert self._following is not None
             self._following.stop()
             if self.random.random() < 0.5:
-                # Books may be kept twice, too: the feed shows the same again.
+                # Rewind: reading again must return the same events.
                 self.place = self.random.randrange(self.place + 1)
             for _ in range(self.random.randrange(4)):
                 await self._read_page()

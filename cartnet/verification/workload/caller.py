@@ -1,4 +1,4 @@
-"""One who calls: again where that is safe, until an outcome is known, or no more."""
+"""The base workload client, which retries calls and records their outcomes."""
 
 from __future__ import annotations
 
@@ -23,34 +23,36 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.scope import Share
 
 NOT_NOW: Final = frozenset({"unavailable", "overloaded", "not_leader", "rate_limited"})
-"""Not done by this sending; the next may do it."""
+"""Error codes that mean this attempt was not executed but a retry may be."""
 
 SENDINGS_MAX: Final = 400
-"""So many at most while an outcome is insisted on; that is minutes."""
+"""The most attempts for one operation, which take several minutes in total."""
 
 KEYS_REMEMBERED: Final = KEYS_PER_USER_MAX // 2
-"""A key is sent again while its user has used fewer since: half of what is kept."""
+"""Retry a key only while its user has used fewer keys than this since. It is half the
+number that the shop remembers.
+"""
 
 AGAIN_SHARE: Final = 0.1
-"""Of the calls whose outcome is known, those that are repeated all the same."""
+"""The fraction of calls that are repeated even though their outcome is known."""
 
 CHECKOUT_AGAIN_SHARE: Final = 0.3
-"""Likewise, of checkouts."""
+"""The same fraction for checkouts."""
 
 OTHERWISE_SHARE: Final = 0.05
-"""Of them, those whose key is used for something else."""
+"""The fraction of calls whose idempotency key is reused with different arguments."""
 
 
 @dataclass(frozen=True)
 class Means:
-    """What a customer has: a host, and what all customers of a run share.
+    """The resources of one workload client, and the state that all clients share.
 
-    :ivar clients: of all groups, on that host.
-    :ivar seams: what the host has of an outside.
-    :ivar random: the customer's wishes.
-    :ivar history: where operations are noted.
-    :ivar tally: where checks are counted, and broken ones found.
-    :ivar share: what of the shop is used.
+    :ivar clients: a client for each group, on this client's host.
+    :ivar seams: the host's environment.
+    :ivar random: the random stream for this client's choices.
+    :ivar history: the shared history of operations.
+    :ivar tally: the shared counters of checks.
+    :ivar scope: the accounts and items that the workload may use.
     """
 
     clients: Mapping[str, GroupClient]
@@ -62,11 +64,11 @@ class Means:
 
 
 class Caller:
-    """A customer's connection to the shop.
+    """A client that calls the shop and records each operation in the history.
 
-    :ivar session: of the last login.
-    :ivar patience: how likely it goes on after a sending that came to nothing.
-    :ivar ended: the sessions that it has certainly ended.
+    :ivar session: the session token from the last login.
+    :ivar retry_probability: the probability of retrying after a failed attempt.
+    :ivar closed_sessions: the sessions that this client has definitely logged out of.
     """
 
     def __init__(self, name: str, means: Means) -> None:
@@ -83,7 +85,7 @@ class Caller:
         self._keys = 0
 
     def key(self) -> str:
-        """A key that nobody has used."""
+        """Return a new idempotency key."""
         self._keys += 1
         return f"{self.name}-{self._keys}"
 
@@ -100,9 +102,10 @@ class Caller:
         stale: bool = False,
         session: str | None = None,
     ) -> Operation:
-        """Have the shop do something, and write down what came of it.
+        """Call the shop and record the operation and its outcome.
 
-        :param session: not that of the last login, but this one.
+        :param keep_retrying: never give up early, whatever ``retry_probability`` is.
+        :param session: the session to use instead of the last login's.
         """
         operation = self.history.begin(user, call, args or {}, key, self.name)
         operation.stale = stale
@@ -119,14 +122,15 @@ class Caller:
         once: bool = False,
         session: str | None = None,
     ) -> None:
-        """Send an operation until its outcome is known, or patience is over.
+        """Send an operation until its outcome is known or this client gives up.
 
-        :param once: try nothing again, nor let the client do so.
-        :param session: not that of the last login, but this one.
+        :param once: make one attempt, and disable the group client's retries too.
+        :param session: the session to use instead of the last login's.
         """
         session = None if anonymous else session or self.session
         operation.direct = client is not None
-        # By an earlier sending, or by one that nobody listens to.
+        # An earlier attempt, or a duplicate whose response is ignored, may have
+        # succeeded.
         may_be_done = operation.sendings > 0
         for _ in range(SENDINGS_MAX):
             operation.sendings += 1
@@ -157,7 +161,7 @@ class Caller:
         self.history.end(operation, "unknown" if may_be_done else "nothing")
 
     def send_also(self, operation: Operation) -> None:
-        """Send it once more at the same time, and do not listen."""
+        """Send a concurrent duplicate of an operation and ignore the response."""
         operation.sendings += 1
         sending = self._client.call(
             operation.call,
@@ -169,7 +173,9 @@ class Caller:
         ensureDeferred(sending).addErrback(lambda f: f.trap(Refused))
 
     async def ask_again(self, operation: Operation) -> Operation:
-        """Repeat a call of which it is known how it ended: its key is remembered."""
+        """Repeat a finished call under the same key, and check that it ends the same
+        way.
+        """
         again = await self._send_again(operation, operation.args)
         if again.ending in ("ok", "refused"):
             self.tally.require(
@@ -182,7 +188,7 @@ class Caller:
         return again
 
     async def ask_otherwise(self, operation: Operation) -> None:
-        """Use the key of such a call once more, with other arguments."""
+        """Reuse a finished call's key with other arguments, and expect a conflict."""
         args = self._otherwise(operation)
         other = await self._send_again(operation, args)
         if other.ending in ("ok", "refused"):
@@ -197,14 +203,15 @@ class Caller:
     async def under_key_of(
         self, operation: Operation, share: float = AGAIN_SHARE
     ) -> Operation | None:
-        """Use the key of a call once more, now and then, if its outcome is known.
+        """Sometimes reuse the idempotency key of a call whose outcome is known.
 
-        :param share: how often to repeat the call.
+        :param probability: the probability of repeating the call unchanged.
+        :return: the repeated operation, if there was one.
         """
         if operation.ending not in ("ok", "refused"):
             return None
         if _code(operation) == "bad_request":
-            # By a process of an older release, which does not know such a call.
+            # An older release that does not know this call rejected it.
             return None
         chance = self.random.random()
         if chance < share:
@@ -234,16 +241,17 @@ class Caller:
         return again
 
     async def end(self, user: str, session: str) -> None:
-        """Log out for good."""
+        """Log out of a session, and remember it if it is definitely closed."""
         leaving = await self.do(user, "logout", session=session)
-        # By an earlier sending whose answer was lost: then it is known no more.
+        # "unauthenticated" means that an earlier attempt succeeded and its response was
+        # lost.
         if leaving.ending == "ok" or _code(leaving) == "unauthenticated":
             self.ended.append(session)
 
     async def come_back(
         self, user: str, call: str, args: dict[str, Any], client: GroupClient | None
     ) -> None:
-        """Ask for something with a session that was ended."""
+        """Make a call with a closed session, and check that it is rejected."""
         key = None if call == "get_cart" else self.key()
         session = self.random.choice(self.ended)
         tried = await self.do(user, call, args, key=key, client=client, session=session)
@@ -254,9 +262,9 @@ class Caller:
         )
 
     async def log_out(self) -> None:
-        """End all sessions that this caller was given.
+        """Log out of all sessions that this client has opened.
 
-        :raises Refused: the shop could not be asked to.
+        :raises Refused: a logout failed.
         """
         given = [
             each.answer["session"]
@@ -267,12 +275,12 @@ class Caller:
             try:
                 await self._client.call("logout", session=session, resend=True)
             except Refused as refused:
-                if refused.code != "unauthenticated":  # It has ended before.
+                if refused.code != "unauthenticated":  # The session was already closed.
                     raise
         self.session = None
 
     async def find_out(self) -> None:
-        """Find out what has become of what this caller has given up."""
+        """Retry this client's operations whose outcome is still unknown."""
         for operation in list(self.history.operations):
             if (
                 operation.by == self.name
@@ -284,7 +292,7 @@ class Caller:
                 await self.repeat(operation, anonymous=anonymous, insist=True)
 
     def _is_remembered(self, operation: Operation) -> bool:
-        """Whether the shop still knows the key, so that nothing is done twice (S6)."""
+        """Return whether the shop still has the key, so that a retry is safe (S6)."""
         keys = {
             each.key
             for each in self.history.operations
@@ -297,17 +305,17 @@ class Caller:
 
 
 def _verdict(operation: Operation) -> object:
-    """How it ended, and what it was refused for."""
+    """Return the parts of an outcome that a repeated call must reproduce."""
     if operation.ending != "refused" or operation.refused is None:
         return operation.ending
     details = operation.refused.details
     if (cart := details.get("cart")) is not None:
-        # The rest is not remembered with it: a balancer adds today's names and prices.
+        # Compare only the version: a balancer adds the current names and prices.
         details = {"version": cart["version"]}
     return operation.refused.code, details
 
 
 def _code(operation: Operation) -> str | None:
-    """What it was refused with; it may have been refused before it was done, too."""
+    """Return an operation's final error code, ignoring errors of earlier attempts."""
     refused = operation.refused if operation.ending == "refused" else None
     return None if refused is None else refused.code

@@ -1,4 +1,4 @@
-"""A shopper's device: an account, a login, then one operation after another."""
+"""A shopper's device, which signs up, logs in and runs random operations."""
 
 from __future__ import annotations
 
@@ -18,26 +18,26 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.load_profile import Demand
 
 STALE_SHARE: Final = 0.2
-"""Of the reads, those that are content with an old answer."""
+"""The fraction of reads that allow a stale response."""
 
 SALE_SHARE: Final = 0.6
-"""Of all that is done while there is a flash sale, what is about it."""
+"""The fraction of operations that buy the sale item during a flash sale."""
 
 ORDERS_SHARE: Final = 0.1
-"""Likewise, of what is done where orders are seen to."""
+"""The fraction of operations that look at orders, if the workload handles orders."""
 
 SALE_TRIES_MAX: Final = 1_000
-"""More than there is in stock."""
+"""The most purchases needed to sell out; it exceeds any sale's stock."""
 
 AWAY_SECONDS: Final = 8.0
-"""For how long a shopper leaves who does not know what came of a checkout."""
+"""How long a shopper stays away after a checkout with an unknown outcome."""
 
 
 class Device(Caller):
     """One of the devices that share a user's account, cart and orders.
 
-    :ivar stopping: it is to do no more after the operation in hand.
-    :ivar page: what follows the cart, if anything does.
+    :ivar stopping: set this to stop after the current operation.
+    :ivar page: the subscription to the cart, if any.
     """
 
     def __init__(
@@ -49,7 +49,7 @@ class Device(Caller):
         demand: Demand,
         wanted: str | None,
     ) -> None:
-        """:param wanted: what a flash sale is of, if there is one."""
+        """:param sale_item: the item in the flash sale, if there is one."""
         super().__init__(f"{user}.{number}", means)
         self.user = user
         self.stopping = False
@@ -68,7 +68,7 @@ class Device(Caller):
         self.patience = self.random.choice((0.3, 0.9))
 
     async def live(self) -> None:
-        """Sign up and in, then shop until told to stop."""
+        """Sign up and log in, then shop until ``stopping`` is set."""
         await self.sign_in()
         while not self.stopping:
             await self.pause(self.random.expovariate(1 / self._think_seconds))
@@ -77,7 +77,11 @@ class Device(Caller):
                 await self.find_out()
 
     async def sign_in(self) -> None:
-        """Devices of one user meet here: each wants the name, with its own password."""
+        """Create the account and log in.
+
+        A user's devices race to create it with different passwords, so try each
+        password.
+        """
         own = self._passwords[self._number]
         args = {"username": self.user, "password": own}
         await self.do(
@@ -93,7 +97,7 @@ class Device(Caller):
             pass
 
     async def log_in(self, password: str) -> bool:
-        """Say whether that is the account's password."""
+        """Try to log in, and return whether it succeeded."""
         args = {"username": self.user, "password": password}
         operation = await self.do(self.user, "login", args, anonymous=True, insist=True)
         if operation.ending == "ok":
@@ -102,7 +106,9 @@ class Device(Caller):
         return operation.ending == "ok"
 
     async def _log_in_anew(self) -> None:
-        """Log in, perhaps in vain, and at times end the session of before."""
+        """Log in with a password that may be wrong, and sometimes close the old
+        session.
+        """
         former = self.session
         if (
             await self.log_in(self.random.choice(self._passwords))
@@ -113,14 +119,14 @@ class Device(Caller):
             await self.end(self.user, former)
 
     async def _come_back(self, item: str) -> None:
-        """Use a session that has ended."""
+        """Make a random call with a closed session."""
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
         call = self.random.choice(("get_cart", "remove_from_cart"))
         args = {} if call == "get_cart" else {"item": item}
         await self.come_back(self.user, call, args, client)
 
     def _open_page(self) -> None:
-        """Follow the cart from the first login on."""
+        """Subscribe to the cart after the first login."""
         if self._following and self.page is None:
             assert self.session is not None
             self.page = Page(self.user, self.history, self.tally)
@@ -129,7 +135,7 @@ class Device(Caller):
 
     @property
     def shard(self) -> str:
-        """Where the user lives, by the session."""
+        """The name of the user's shard, taken from the session token."""
         assert self.session is not None
         return self.session.partition(".")[0]
 
@@ -187,7 +193,7 @@ class Device(Caller):
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
         stale = self.random.random() < STALE_SHARE
         operation = await self.do(self.user, call, args, client=client, stale=stale)
-        if not stale:  # Such a one may be from before the login.
+        if not stale:  # A stale read may predate the login, so skip the session check.
             self._still_known(operation)
 
     async def _check_out(self) -> None:
@@ -198,14 +204,14 @@ class Device(Caller):
                 total = seen.answer["total"]
                 args["expected_total"] = total + self._shipping(total)
         if self._takes_version and self.random.random() < 0.5:
-            # Another device may have changed the cart since this one has seen it.
+            # Another device may have changed the cart since this one last saw it.
             args["version"] = self._version
         hurried = self.random.random() < 0.2
         operation = await self._once(
             "checkout", args, self._clients[self.shard], hurried, hurried
         )
         if operation.ending == "unknown" and self.random.random() < 0.5:
-            # Gone: the order must find its end without this customer's help.
+            # Stay away: the checkout must finish without a retry from this customer.
             await self.pause(AWAY_SECONDS)
         again = await self.under_key_of(operation, CHECKOUT_AGAIN_SHARE)
         if again is not None and again.ending == "ok":
@@ -218,7 +224,7 @@ class Device(Caller):
             )
 
     def _shipping(self, total: int) -> int:
-        """What the shop says that it costs to send a cart."""
+        """Return the shipping cost that the shop's terms give for a cart total."""
         terms = self._terms
         if terms is None or terms.shipping is None:
             return 0
@@ -226,7 +232,7 @@ class Device(Caller):
         return 0 if free_from is not None and total >= free_from else terms.shipping
 
     async def _see_to_orders(self) -> None:
-        """Look at one's orders, and change one's mind about one of them."""
+        """List the user's orders and try to cancel one of them."""
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
         listed = await self.do(self.user, "list_orders", {"limit": 1000}, client=client)
         self._still_known(listed)
@@ -270,7 +276,7 @@ class Device(Caller):
         return operation
 
     def _still_known(self, operation: Operation) -> None:
-        """The session in use was not ended, nor is it old enough to end."""
+        """Check any cart in the response, and that the session was still accepted."""
         self._see(operation)
         refused = operation.refused if operation.ending == "refused" else None
         self.tally.require(
@@ -280,7 +286,7 @@ class Device(Caller):
         )
 
     def _see(self, operation: Operation) -> None:
-        """Look at a cart that was shown to this device."""
+        """Check the cart in a response, if there is one."""
         if operation.ending != "ok" or "version" not in operation.answer:
             return
         cart = operation.answer
@@ -300,17 +306,18 @@ class Device(Caller):
         )
         self._version = cart["version"]
         if not operation.direct:
-            # A shard speaks for itself: balancers may be of an older release yet.
+            # Trust only a balancer's capabilities, since it may run an older release
+            # than the shard.
             self._takes_version = "version" in cart.get("checkout_takes", ())
 
     async def sell_out(self, item: str) -> None:
-        """Buy one piece after the other until a checkout is told that there is none.
+        """Buy one unit at a time until a checkout fails with ``out_of_stock``.
 
-        So at the end as many have been sold as there were: not one was sold twice, and
-        none is held back by an order that came to nothing.
+        Afterwards the units sold must equal the initial stock: none was sold twice, and
+        none is held by a failed order.
         """
         if self.session is None:
-            # It was told to stop before it was in.
+            # The device was stopped before it had logged in.
             self.stopping = False
             await self.sign_in()
         for _ in range(SALE_TRIES_MAX):
@@ -323,7 +330,7 @@ class Device(Caller):
         raise Stuck(f"W4 {item} is never sold out")
 
     async def empty_cart(self, but: str = "") -> None:
-        """Take all lines out of the cart, but not those of one item."""
+        """Remove every line from the cart, except that of the item ``keep``."""
         cart = await self._surely("get_cart", {}, None)
         for line in cart.answer["items"] if cart.ending == "ok" else ():
             if line["item"] != but:

@@ -1,4 +1,4 @@
-"""What a run finds: what it has looked at, and how it can fail."""
+"""The counters of a run, and the exceptions that report a failed check."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 
 
 class Incorrect(Exception):
-    """A guarantee was broken.
+    """A guarantee was violated.
 
-    :ivar check: which one, by its name in the summary.
+    :ivar check: the name of the failed check, as shown in the summary.
     """
 
     def __init__(self, check: str, what: str) -> None:
@@ -22,17 +22,17 @@ class Incorrect(Exception):
 
 
 class Stuck(Exception):
-    """After all was healed something did not come to pass in time."""
+    """A liveness property did not hold by its deadline after faults were healed."""
 
 
 @dataclass
 class Tally:
-    """Counts of a run, or of many: they add up.
+    """The counters of one run, or the sum of several runs.
 
-    :ivar checks: how often each check was made.
-    :ivar faults: how often each fault was injected.
-    :ivar operations: customers' operations by how they ended.
-    :ivar reached: how often each of the rare paths was taken.
+    :ivar checks: the number of times that each check ran.
+    :ivar faults: the number of times that each fault was injected.
+    :ivar operations: the number of customer operations with each outcome.
+    :ivar reached: the number of times that each rare code path was taken.
     """
 
     checks: Counter[str] = field(default_factory=Counter)
@@ -45,10 +45,11 @@ class Tally:
             getattr(self, name).update(getattr(other, name))
 
     def require(self, check: str, holds: object, *about: object) -> None:
-        """Make a check.
+        """Count a check, and fail it unless ``holds`` is true.
 
-        :param about: what to tell, piece after piece, where it does not hold.
-        :raises Incorrect: it does not hold.
+        :param details: the parts of the failure message, which are formatted only on
+            failure.
+        :raises GuaranteeViolation: ``holds`` is false.
         """
         self.checks[check] += 1
         if not holds:

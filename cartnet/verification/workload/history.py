@@ -1,4 +1,4 @@
-"""Every operation of every customer, in the order of their calls and returns."""
+"""The history of all customer operations, ordered by invocation and return."""
 
 from __future__ import annotations
 
@@ -13,27 +13,28 @@ if TYPE_CHECKING:
     from cartnet.base.errors import Refused
 
 Ending = Literal["ok", "refused", "nothing", "unknown"]
-"""``refused``: the shop decided so. ``nothing``: every sending was certainly not done.
-``unknown``: it may have been done, or may yet be."""
+"""The outcome of an operation. ``refused``: the shop rejected it. ``nothing``: no
+attempt was executed. ``unknown``: it may have been executed, or may still be.
+"""
 
 
 @dataclass
 class Operation:
-    """One call under one key, however often it was sent.
+    """One call with one idempotency key, including all its retries.
 
-    :ivar user: whose cart and orders it is about; ``operator`` for the operator's.
-    :ivar invoked: its place among all calls and returns.
-    :ivar returned: likewise; None while nothing certain has come back.
-    :ivar again: its key was another operation's, whose outcome was known: it has no
+    :ivar user: the user whose cart or orders it concerns, or ``operator``.
+    :ivar invoked: the logical time of its invocation.
+    :ivar returned: the logical time of its return; None while the outcome is unknown.
+    :ivar is_repeat: whether it reuses the key of a finished operation, and so has no
         effect of its own.
-    :ivar answer: the ``ok``, decoded.
-    :ivar refused: why it was refused, or how its last sending ended.
-    :ivar by: which customer did it.
-    :ivar called: when, in seconds; nothing is judged by it.
-    :ivar ended: when it was known how it ended, or given up.
-    :ivar sendings: how often it was sent.
-    :ivar direct: to the group itself, past the balancers.
-    :ivar stale: a read that was content with an old answer.
+    :ivar response: the decoded response, if it succeeded.
+    :ivar error: the error that rejected it, or the error of its last failed attempt.
+    :ivar by: the name of the client that made the call.
+    :ivar called: the start time in seconds, used only for reports.
+    :ivar ended: the time in seconds at which it finished or was abandoned.
+    :ivar attempts: the number of times that it was sent.
+    :ivar direct: whether it went straight to its group, bypassing the balancers.
+    :ivar stale: whether it is a read that allows a stale response.
     """
 
     user: str
@@ -71,9 +72,9 @@ class Operation:
 
 @dataclass
 class History:
-    """All operations, oldest call first.
+    """All operations, in order of invocation.
 
-    :ivar clock: gives the seconds that they are noted with; without one they are 0.
+    :ivar clock: returns the time in seconds for timestamps; by default always 0.
     """
 
     operations: list[Operation] = field(default_factory=list)
@@ -81,7 +82,7 @@ class History:
     _moments: int = 0
 
     def moment(self) -> int:
-        """The next place in the order of calls and returns."""
+        """Return the next logical time, which orders invocations and returns."""
         self._moments += 1
         return self._moments
 
@@ -99,7 +100,9 @@ class History:
         return operation
 
     def end(self, operation: Operation, ending: Ending) -> None:
-        """Note how it ended; an unknown end is none: it may be done at any time."""
+        """Record an outcome. An unknown one gets no return time, as it may still
+        happen.
+        """
         operation.ending = ending
         operation.ended = self.clock()
         if ending != "unknown":

@@ -1,7 +1,7 @@
-"""Is a history linearizable? Wing and Gong's search (1993), made fast (Lowe, 2017).
+"""A linearizability checker: Wing and Gong's search (1993) with Lowe's cache (2017).
 
-Operations are tried in the order of their calls; what has been tried with the same set
-of operations and the same state is not tried again.
+Operations are tried in order of invocation. A combination of completed operations and
+state that was already explored is skipped.
 """
 
 from __future__ import annotations
@@ -12,20 +12,23 @@ from typing import Final
 
 State = Hashable
 Step = Callable[[State], State | None]
-"""The state after an operation, None where it cannot have come here."""
+"""Maps a state to the state after an operation, or to None if the operation is
+impossible there.
+"""
 
 TRIES_MAX: Final = 300_000
-"""More is given up: neither shown to be right nor wrong."""
+"""The search gives up after this many states, without a verdict."""
 
 
 @dataclass(frozen=True)
 class Timed:
-    """An operation as the search sees it.
+    """A step of a model, with the interval in which it must take effect.
 
-    :ivar invoked: its place among calls and returns.
-    :ivar returned: likewise; None where it may take effect at any time, or never.
-    :ivar after: the operation, by its place in the sequence, that it must follow.
-    :ivar told: what it is, for people.
+    :ivar invoked: the logical time of the invocation.
+    :ivar returned: the logical time of the return, or None if the step may take effect
+        at any later time, or never.
+    :ivar after: the index of another step that must come first.
+    :ivar description: identifies the step in error messages.
     """
 
     step: Step
@@ -36,7 +39,10 @@ class Timed:
 
 
 class _Event:
-    """A call (with its return) or a return, in a list that lifts calls out of it."""
+    """An invocation or a return, as a node of a doubly linked list.
+
+    An invocation's ``match`` is its return.
+    """
 
     __slots__ = ("after", "before", "match", "number")
 
@@ -48,10 +54,10 @@ class _Event:
 
 
 class Search:
-    """One search.
+    """A search for a legal sequential order of one object's operations.
 
-    :ivar furthest: how many operations could be put in order, at most.
-    :ivar stuck: the operation that could not follow there.
+    :ivar furthest: the length of the longest legal prefix found.
+    :ivar stuck: the operation that could not follow that prefix.
     """
 
     def __init__(self, operations: Sequence[Timed], initial: State) -> None:
@@ -61,7 +67,7 @@ class Search:
         self.stuck: Timed | None = None
 
     def run(self) -> bool | None:
-        """Whether there is an order; None where that was too much to find out."""
+        """Return whether the history is linearizable, or None if the search gave up."""
         head = self._events()
         required = sum(each.returned is not None for each in self._operations)
         state, done = self._initial, 0
@@ -88,7 +94,7 @@ class Search:
                 else:
                     event = event.after
                 continue
-            # Something must have taken effect before this return, and could not.
+            # This operation has returned but could not be ordered yet, so backtrack.
             if event is not None and len(path) >= self.furthest:
                 self.furthest, self.stuck = len(path), self._operations[event.number]
             if not path:

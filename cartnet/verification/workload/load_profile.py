@@ -1,4 +1,4 @@
-"""How much is asked of a shop."""
+"""The size and features of a workload."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from cartnet.verification.workload.scope import Share
 
 @dataclass(frozen=True)
 class Demand:
-    """How much is asked of a shop.
+    """The number of customers, their pace, and the features that they use.
 
-    :ivar users: how many shoppers; each has one device or two.
+    :ivar users: the number of shoppers, each with one or two devices.
     :ivar think_seconds: the mean time between two operations of a device.
-    :ivar stock: what the operator puts in, at most.
-    :ivar operator_password: with which the operator logs in.
-    :ivar logins: how many of the wishes to log in are followed: each costs a hash.
-    :ivar share: what of the shop is asked for.
-    :ivar sale: how much of one item, which most then want, there is at most (W4); 0 for
-        no such sale.
-    :ivar roaming: one watcher comes and goes.
-    :ivar following: shoppers' pages follow their carts.
-    :ivar terms: on which orders are sold, where somebody sees to them; None where they
-        are left alone.
+    :ivar stock: the most stock that the operator gives an item.
+    :ivar operator_password: the password with which the operator logs in.
+    :ivar logins: the fraction of planned logins that are made. Each costs a password
+        hash.
+    :ivar scope: the accounts and items that the workload may use.
+    :ivar sale: the stock of the flash sale item (W4), or 0 for no flash sale.
+    :ivar roaming: whether one inventory watcher keeps disconnecting and resuming.
+    :ivar following: whether shoppers subscribe to their carts.
+    :ivar terms: the shop's payment, shipping and tax terms. If None, the workload does
+        not pay, ship or cancel orders.
     """
 
     users: int

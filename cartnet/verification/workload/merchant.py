@@ -1,4 +1,4 @@
-"""Those who run the shop: payments come in, parcels go out, orders are cancelled."""
+"""A workload client that confirms payments, and ships and cancels orders."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.load_profile import Demand
 
 PAYMENTS: Final = ("confirm_payment", "confirm_refund")
-"""What a provider may say, whose token has no other right."""
+"""The only calls that the payment provider's API token permits."""
 
 FORBIDDEN_SHARE: Final = 0.1
-"""The share of the other calls that the provider attempts without the right."""
+"""The fraction of the other calls that the provider attempts without permission."""
 
 KEYED: Final = ("mark_order", "confirm_refund")
-"""What is remembered with its key; the rest is done once by its nature."""
+"""Calls that rely on an idempotency key. The others are naturally idempotent."""
 
 SEARCHES: Final[tuple[dict[str, Any], ...]] = (
     {},
@@ -37,12 +37,12 @@ SEARCHES: Final[tuple[dict[str, Any], ...]] = (
 
 
 class Merchant(Caller):
-    """Looks for orders, and does to them what comes to mind.
+    """Searches for orders and applies random staff actions to them.
 
-    What has to do with money a payment provider says, once it has a token. Payments
-    come too late at times, twice, or with a wrong amount.
+    Payments and refunds are sent with a payment provider's API token, once that exists.
+    Some payments are late, duplicated or for the wrong amount.
 
-    :ivar stopping: it is to do no more after the operation in hand.
+    :ivar stopping: set this to stop after the current operation.
     """
 
     def __init__(self, means: Means, demand: Demand) -> None:
@@ -54,7 +54,7 @@ class Merchant(Caller):
         self._paid: dict[tuple[str, str], Any] = {}
 
     async def live(self) -> None:
-        """Log in, then see to orders until told to stop."""
+        """Log in, then handle orders until ``stopping`` is set."""
         args = {"username": NAME, "password": self._password}
         login = await self.do(NAME, "login", args, anonymous=True, insist=True)
         if login.ending != "ok":
@@ -134,7 +134,7 @@ class Merchant(Caller):
     async def _handle(
         self, call: str, order: dict[str, Any], args: dict[str, Any]
     ) -> Operation:
-        """Do something to an order, and at times the same once more."""
+        """Apply an action to an order, and sometimes repeat it under the same key."""
         user, session = NAME, self.session
         if self._provider is not None and (
             call in PAYMENTS or self.random.random() < FORBIDDEN_SHARE
@@ -170,9 +170,9 @@ class Merchant(Caller):
 
 
 def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
-    """Return the parts of a payment's answer that are the same for every caller.
+    """Return the parts of a payment's response that are the same for every caller.
 
-    A token that may only confirm payments is not told who the customer is.
+    A token that may only confirm payments does not get the customer's details.
     """
     return {
         **unchanging(order),

@@ -1,8 +1,8 @@
-"""S5: what customers saw, as histories of carts, usernames and the inventory.
+"""Checks that carts, usernames and the inventory are linearizable (S5).
 
-Small models of our own: they know the interface (``docs/protocol.md``), no code.
-An operation that was certainly not done is left out; one whose outcome is not known may
-have taken effect at any time after its call, or never.
+The sequential models here follow ``docs/protocol.md`` and share no code with the shop.
+An operation that was definitely not executed is left out. One with an unknown outcome
+may take effect at any time after its invocation, or never.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 Lines = tuple[tuple[str, int], ...]
 Cart = tuple[int, Lines]
-"""Its version, then items with quantities in the order added."""
+"""A cart's version, and its (item, quantity) lines in the order added."""
 
 STOCK_WRITES: Final = frozenset(
     {
@@ -41,11 +41,11 @@ def check(
     extra: Iterable[Timed] = (),
     initial: Stock = FRESH,
 ) -> None:
-    """Search for an order of every object's operations.
+    """Check that the history of each cart, username and the inventory is linearizable.
 
-    :param extra: orders that no customer has heard of, for the inventory.
-    :param initial: the inventory at first.
-    :raises Incorrect: an object has none.
+    :param extra: inventory steps that no customer saw a response for.
+    :param initial: the inventory's initial state.
+    :raises GuaranteeViolation: a history is not linearizable.
     """
     carts: dict[str, list[Timed]] = defaultdict(list)
     names: dict[str, list[Timed]] = defaultdict(list)
@@ -92,7 +92,7 @@ def _search(
 
 
 def _add(operations: list[Timed], steps: Iterator[Timed]) -> None:
-    """Add an operation's steps, each after the one before it."""
+    """Append an operation's steps, requiring each to follow the previous one."""
     after: int | None = None
     for step in steps:
         operations.append(
@@ -113,13 +113,14 @@ def _cart(operation: Operation) -> Iterator[Timed]:
     timed = partial(_timed, operation)
     done, args = operation.ending, operation.args
     if operation.again:
-        # It is answered with the cart as it is by then.
+        # A repeated call changes nothing and returns the current cart.
         if operation.call in CART_WRITES and done == "ok":
             yield timed(_reads_cart(operation.answer))
     elif operation.call in CART_WRITES and done != "refused":
         yield timed(partial(_write, operation.call, args))
         if done == "ok":
-            # A repeated call is answered with the cart as it is by then.
+            # The read is a separate step, because a retry returns the cart as of the
+            # retry.
             yield timed(_reads_cart(operation.answer))
     elif operation.call == "get_cart" and done == "ok":
         yield timed(_reads_cart(operation.answer))
@@ -177,7 +178,7 @@ def _places(ordered: Lines | None, seen: int | None, cart: Cart) -> Cart | None:
 
 
 def _username(operation: Operation) -> Iterator[Timed]:
-    """The state is empty, or the account's password and creation key."""
+    """Yield a username's steps. Its state is ``()`` or (password, creation key)."""
     timed = partial(_timed, operation)
     password = operation.args["password"]
     refused = operation.refused.code if operation.refused is not None else ""
@@ -223,7 +224,7 @@ def _inventory(operation: Operation) -> Iterator[Timed]:
 
 
 def _staged(history: History) -> Mapping[str, list[dict[str, Any]]]:
-    """The items of each catalogue that was sent in parts."""
+    """Return the staged items of each catalogue import, by batch."""
     staged: dict[str, list[dict[str, Any]]] = defaultdict(list)
     for each in history.operations:
         if each.call == "stage_items":
@@ -234,7 +235,7 @@ def _staged(history: History) -> Mapping[str, list[dict[str, Any]]]:
 def _imports(
     operation: Operation, staged: Mapping[str, list[dict[str, Any]]]
 ) -> Iterator[Timed]:
-    """All items of such a catalogue come at once."""
+    """Yield the step that applies all items of a catalogue import atomically."""
     items = staged[operation.args["batch"]]
 
     def step(stock: Stock) -> Stock:
@@ -254,7 +255,7 @@ def _reads_inventory(answer: Any) -> Step:
 
 
 def sells(order: Any) -> Step:
-    """Take all lines of an order out of stock, at the prices of that instant."""
+    """Return a step that removes an order's lines from stock at the current prices."""
     wanted = {
         line["item"]: (line["quantity"], line["price"]) for line in order["lines"]
     }
@@ -274,7 +275,7 @@ def sells(order: Any) -> Step:
 
 
 def returns(lines: Iterable[tuple[str, int]]) -> Step:
-    """Put an order's lines back into stock, as far as there are such items."""
+    """Return a step that restocks an order's lines, skipping removed items."""
     back = dict(lines)
 
     def step(stock: Any) -> Any:
@@ -306,7 +307,7 @@ def _refuses(refused: Any) -> Iterator[Step]:
             lines = details["lines"]
             fits = all(prices.get(line["item"]) == line["price"] for line in lines)
             total = sum(line["quantity"] * line["price"] for line in lines)
-            # It may have what it costs to send besides.
+            # The total may also include shipping.
             return stock if fits and total <= details["total"] else None
 
         yield has_prices

@@ -1,4 +1,4 @@
-"""The operator: stock, prices and items change while people shop."""
+"""A workload client that changes stock, prices and items while customers shop."""
 
 from __future__ import annotations
 
@@ -20,21 +20,22 @@ NAME: Final = "operator"
 PRICES: Final = (100, 250, 999)
 
 THOUGHT: Final = 3
-"""By how much an operator thinks longer than a shopper."""
+"""The operator's think time, as a multiple of a shopper's."""
 
 
 class Operator(Caller):
-    """Logs in, and changes the inventory now and then.
+    """Logs in as the operator and makes random changes to the inventory.
 
-    :ivar stopping: do no more after the operation in hand.
+    :ivar stopping: set this to stop after the current operation.
     """
 
     def __init__(self, means: Means, demand: Demand, wanted: str | None) -> None:
-        """:param wanted: what a flash sale is of, if there is one."""
-        # Keys are the operator's of the shop, who has others as well.
+        """:param sale_item: the item in the flash sale, if there is one."""
+        # Prefix the keys, because other users of the operator account share the key
+        # space.
         super().__init__(f"{means.share.prefix}{NAME}", means)
         if not means.share.whole:
-            self.patience = 1.0  # What it gives up it can never find out.
+            self.patience = 1.0  # An abandoned call could not safely be retried later.
         self.stopping = False
         self._think_seconds = THOUGHT * demand.think_seconds
         self._stock = demand.stock
@@ -57,8 +58,7 @@ class Operator(Caller):
 
     @override
     def _is_remembered(self, operation: Operation) -> bool:
-        """Where others are the operator as well, nobody knows how many keys they have
-        used since."""
+        """Return False in a shared shop, where others may have evicted the key."""
         return self.share.whole and super()._is_remembered(operation)
 
     async def log_in(self, *, insist: bool) -> Operation:
@@ -74,7 +74,7 @@ class Operator(Caller):
         sale = self._sale is not None
         match random.randrange(10):
             case _ if self._sale is not None and item == self._sale[0]:
-                pass  # No more of it than there were.
+                pass  # Leave the sale item's stock alone.
             case 0 | 1 | 2 if item not in self.share.counted:
                 await self.put(item, random.randrange(self._stock))
             case 3 if not sale:
@@ -103,7 +103,7 @@ class Operator(Caller):
             await self.end(NAME, former)
 
     async def bring_in(self, items: Sequence[str]) -> None:
-        """Bring in some items at once, a part each: all of them count, or none."""
+        """Import several items atomically, staging each as a separate part."""
         batch = self.key()
         for part, item in enumerate(items):
             price = self.random.choice(PRICES)
@@ -127,13 +127,13 @@ class Operator(Caller):
             )
 
     async def put(self, item: str, stock: int, *, insist: bool = False) -> Operation:
-        """Have an item be in stock, at one price or another."""
+        """Create or replace an item, with the given stock and a random price."""
         price = self.random.choice(PRICES)
         args = {"item": item, "name": item, "price": price, "stock": stock}
         return await self._change("put_item", args, insist=insist)
 
     async def reprice(self, item: str) -> Operation:
-        """Give an item another price, and leave its stock to whoever buys it."""
+        """Give an item a random price without changing its stock."""
         args = {"item": item, "price": self.random.choice(PRICES)}
         return await self._change("change_item", args)
 
@@ -150,6 +150,7 @@ class Operator(Caller):
         self, call: str, args: dict[str, Any], *, insist: bool = False
     ) -> Operation:
         operation = await self.do(NAME, call, args, key=self.key(), insist=insist)
-        if self.share.whole:  # Others' keys may have displaced this one.
+        # In a shared shop, other clients' keys may have evicted this one.
+        if self.share.whole:
             await self.under_key_of(operation)
         return operation

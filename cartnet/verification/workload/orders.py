@@ -1,4 +1,4 @@
-"""Orders: at the totals expected (O3); their lists whole and newest first (O1, O5)."""
+"""Checks order totals (O3), and that order lists are complete and sorted (O1, O5)."""
 
 from __future__ import annotations
 
@@ -19,8 +19,9 @@ UNCHANGING: Final = (
     "tax",
     "contact",
 )
-"""What stays of an order for good, whatever becomes of it; its user is told by later
-releases alone."""
+"""The fields of an order that never change. The user is left out because older releases
+do not return it.
+"""
 
 
 def unchanging(order: dict[str, Any]) -> dict[str, Any]:
@@ -28,12 +29,12 @@ def unchanging(order: dict[str, Any]) -> dict[str, Any]:
 
 
 def check(history: History, tally: Tally) -> None:
-    """Hold each list against the checkouts and the lists before it.
+    """Check each order list against earlier checkouts and earlier lists.
 
-    A stale one may lack what is new, but is in order, and shows what is placed as all
-    others do.
+    A stale list may lack recent orders, but it must be sorted and agree on those it
+    has.
 
-    :raises Incorrect: a list lacks an order, shows another, or is not in order.
+    :raises GuaranteeViolation: a list lacks an order, misreports one, or is not sorted.
     """
     users: dict[str, list[Operation]] = defaultdict(list)
     for operation in history.operations:
@@ -44,9 +45,9 @@ def check(history: History, tally: Tally) -> None:
 
 
 def check_total(checkout: Operation, total: int, tally: Tally) -> None:
-    """Hold the total of what came of a checkout against the one that it named, if any.
+    """Check an order's total against the checkout's ``expected_total``, if it had one.
 
-    :raises Incorrect: it is another.
+    :raises GuaranteeViolation: the totals differ.
     """
     tally.require(
         "O3 an order is taken at the total that was expected",
@@ -87,7 +88,7 @@ def _check_user(operations: list[Operation], tally: Tally) -> None:
 
 
 def _later(order: dict[str, Any], known: dict[str, Any] | None) -> dict[str, Any]:
-    """Of two looks at an order the one that shows more of what has become of it."""
+    """Return whichever of two views of an order has more changes."""
     if known is None or len(order.get("changes", [])) > len(known.get("changes", [])):
         return order
     return known
@@ -101,7 +102,7 @@ def _placed(operation: Operation) -> list[Any]:
 
 
 def _check_whole(listed: Operation, known: dict[str, Any], tally: Tally) -> None:
-    """What was known when a list was asked for is in it; ``known`` grows later."""
+    """Check that a list has every order that was known before it was requested."""
     if listed.stale or "before" in listed.args or listed.answer["next"] is not None:
         return
     missing = known.keys() - {order["id"] for order in listed.answer["orders"]}
@@ -126,7 +127,7 @@ def _check_whole(listed: Operation, known: dict[str, Any], tally: Tally) -> None
 def _check_sequence(
     listed: Operation, checkouts: dict[str, Operation], tally: Tally
 ) -> None:
-    """No order stands above one that was asked for when it was placed already."""
+    """Check that a list has no duplicates and puts newer orders first."""
     names = [order["id"] for order in listed.answer["orders"]]
     tally.require("O5 a list has each order once", len({*names}) == len(names), listed)
     above: Operation | None = None

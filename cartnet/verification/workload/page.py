@@ -1,4 +1,4 @@
-"""A shopper's page: it follows the cart, and shows it as a shard's replicas have it."""
+"""A subscription to one cart, like that of a shopper's open browser page."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ if TYPE_CHECKING:
 
 
 class Page:
-    """Follows one cart for as long as the session lasts.
+    """Watches one cart for as long as the session lasts.
 
-    What it is shown is noted as stale reads are: the next source may be behind the one
-    before it, but shows nothing that never was.
+    Each event is recorded as a stale read: after a reconnect the new replica may be
+    behind, but it must never show a cart that did not exist.
 
-    :ivar seen: the last cart that it was shown: its version, then its lines.
+    :ivar seen: the version and lines of the last cart received.
     """
 
     def __init__(self, user: str, history: History, tally: Tally) -> None:
@@ -34,7 +34,7 @@ class Page:
         event: dict[str, Any] = msgspec.json.decode(raw)
         self._tally.reached["a cart's feed spoke"] += 1
         if "version" not in event:
-            return  # It only says that it is still there.
+            return  # A keep-alive event.
         lines = [(each["item"], each["quantity"]) for each in event["items"]]
         self.seen = event["version"], lines
         shown = self._history.begin(self.user, "watch_cart", {}, None, "a page")

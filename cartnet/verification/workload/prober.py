@@ -1,4 +1,4 @@
-"""One who wants to know, once all was healed, whether every group takes writes."""
+"""Checks that every group accepts writes after all faults are healed."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ if TYPE_CHECKING:
 
 
 DECIDED: Final = frozenset({"conflict", "not_found"})
-"""What the log itself refuses a change of stock with: a write it was all the same."""
+"""Errors that the state machine returns, which prove that the write was committed."""
 
 
 class Prober(Caller):
-    """Makes accounts, each on a shard that chance chooses, until all were chosen.
+    """Creates accounts until one has landed on every shard, then changes stock.
 
-    :ivar unproven: the groups that have not taken a write yet.
-    :ivar done: it asks no more.
+    :ivar unproven: the groups that have not accepted a write yet.
+    :ivar done: whether probing has finished.
     """
 
     unproven: tuple[str, ...] = ()

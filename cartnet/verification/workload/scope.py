@@ -1,4 +1,4 @@
-"""What of a shop a crowd uses: all of it where it is alone, else a corner."""
+"""The part of a shop that a workload may use."""
 
 from __future__ import annotations
 
@@ -6,25 +6,25 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 Stock = tuple[tuple[str, int, int], ...]
-"""Item, price and stock, by item."""
+"""An (item, price, stock) tuple for each item, sorted by item."""
 
 FRESH: Final[Stock] = (("A", 100, 100), ("B", 250, 100), ("C", 999, 100))
-"""What a shop holds at first, and after a reset."""
+"""The inventory of a new or freshly reset shop."""
 
 
 @dataclass(frozen=True)
 class Share:
-    """The accounts and items that a crowd uses, and nobody else.
+    """The accounts and items that only this workload uses.
 
-    :ivar prefix: what their names begin with.
-    :ivar secret: what its passwords end with: accounts stay when it has gone.
-    :ivar items: what it buys; the last one is there at times only.
-    :ivar counted: those whose stock the operator only ever changes by an amount, so
-        that what was given can be added up from outside (S7).
-    :ivar names: how many usernames are fought for.
-    :ivar probes: how many accounts are made, at most, to see that groups take writes.
-    :ivar whole: whether the shop is all its own, and may be reset.
-    :ivar initial: of the items, at first.
+    :ivar prefix: the prefix of their names.
+    :ivar secret: a suffix for passwords, because the accounts outlive the workload.
+    :ivar items: the items to buy. The last one is repeatedly removed and added again.
+    :ivar counted: the items whose stock the operator only changes by relative amounts,
+        so that the total supply can be computed from the history (S7).
+    :ivar names: the number of usernames that devices race to register.
+    :ivar probes: the most accounts that the prober may create.
+    :ivar exclusive: whether the workload has the shop to itself and may reset it.
+    :ivar initial: the initial price and stock of the items.
     """
 
     prefix: str = ""
@@ -38,7 +38,7 @@ class Share:
 
     @classmethod
     def corner(cls, prefix: str, secret: str) -> Share:
-        """Make a share of a shop where others buy and sell at the same time."""
+        """Create a scope within a shop that other customers use at the same time."""
         items = tuple(f"{prefix}{letter}" for letter in "ABCD")
         counted = frozenset(items[:2])
         return cls(prefix, secret, items, counted, 2, 12, whole=False, initial=())
@@ -47,7 +47,7 @@ class Share:
         return f"password of {whose}{self.secret}"
 
     def only(self, answer: Any) -> Any:
-        """Take others' items out of what was read of the inventory."""
+        """Remove the items outside this scope from an inventory response."""
         if self.whole or "revision" not in answer:
             return answer
         own = [each for each in answer["items"] if self.has(each["id"])]

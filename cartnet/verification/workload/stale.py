@@ -1,4 +1,4 @@
-"""Reads without a majority: old they may be, but nothing that was never so."""
+"""Checks that stale reads return only states that really existed."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ if TYPE_CHECKING:
 
 
 def check(history: History, tally: Tally) -> None:
-    """Compare stale reads with what others certainly saw before and after them.
+    """Compare stale reads with the linearizable reads before and after them.
 
-    :raises Incorrect: one shows what is gone later, or was otherwise.
+    :raises GuaranteeViolation: a stale read returned a state that was never committed.
     """
     stale: dict[str, list[Operation]] = defaultdict(list)
     sure: dict[str, list[Operation]] = defaultdict(list)
@@ -26,7 +26,7 @@ def check(history: History, tally: Tally) -> None:
 
 
 def _object(operation: Operation) -> str | None:
-    """What it shows: the inventory, or whose cart."""
+    """Return the user whose cart a response shows, "" for the inventory, or None."""
     if "items" not in operation.answer:
         return None
     if "revision" in operation.answer:
@@ -50,13 +50,13 @@ def _content(operation: Operation) -> list[Any]:
 
 def _compare(stale: list[Operation], sure: list[Operation], tally: Tally) -> None:
     known = {_number(each): _content(each) for each in sure}
-    # Of what was called from each moment on, the oldest that was seen.
+    # For each linearizable read, the oldest version seen by it or by any later one.
     sure.sort(key=lambda each: each.invoked)
     called = [each.invoked for each in sure]
     oldest = [_number(each) for each in sure]
     for at in range(len(oldest) - 2, -1, -1):
         oldest[at] = min(oldest[at], oldest[at + 1])
-    # And of what had returned by then, the newest.
+    # The linearizable reads' versions, in order of return.
     by_return = sorted((each.returned or 0, _number(each)) for each in sure)
     for read in stale:
         number = _number(read)

@@ -1,4 +1,4 @@
-"""Who watches the inventory's feed: its table is the inventory's at each revision."""
+"""Subscribes to the inventory feed and rebuilds the item table at each revision."""
 
 from __future__ import annotations
 
@@ -21,21 +21,21 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.scope import Share
 
 SILENCE_SECONDS_MAX = 2 * WATCH_KEEPALIVE_SECONDS + 2
-"""A feed that serves is silent for no longer, a change of its source included."""
+"""The longest silence on a healthy feed, including a switch to another replica."""
 
 ATTENTION_SECONDS = 3.0
-"""How long one who comes and goes follows, in the mean, or is away."""
+"""The mean time that a roaming watcher stays subscribed, and stays away."""
 
 Table = dict[str, tuple[int, int]]
-"""Price and stock by item."""
+"""The price and stock of each item."""
 
 
 class Watcher:
-    """Follows the feed through the balancers, and resumes where a source ends.
+    """Watches the inventory through the balancers, resuming after disconnects.
 
-    :ivar states: the table of its share after each event, with its revision.
-    :ivar events: how many there were.
-    :ivar stopping: it is to come and go no more.
+    :ivar states: the revision and the items in scope after each change.
+    :ivar events: the number of events received.
+    :ivar stopping: set this to make :meth:`roam` stay subscribed from now on.
     """
 
     def __init__(self, name: str, seams: Seams, tally: Tally, share: Share) -> None:
@@ -58,7 +58,7 @@ class Watcher:
         self._watch = client.watch("watch_inventory", self._resume, self._event)
 
     async def roam(self, random: Random) -> None:
-        """Leave and come back, at times with a revision that nobody has had."""
+        """Keep unsubscribing and resuming, sometimes from a revision in the future."""
         assert self._client is not None
         while not self.stopping:
             await deferLater(self._clock, random.expovariate(1 / ATTENTION_SECONDS))

@@ -1,4 +1,4 @@
-"""All customers of one run."""
+"""Creates, starts and stops all workload clients of a run."""
 
 from __future__ import annotations
 
@@ -28,28 +28,28 @@ if TYPE_CHECKING:
 
 
 class Hosts(Protocol):
-    """Where customers are: each on a host of its own, simulated or not."""
+    """Provides a simulated or real host for each workload client."""
 
     def clients(self, host: str) -> Mapping[str, GroupClient]:
-        """Clients of all groups, on that host."""
+        """Return a client for each group, on the given host."""
 
     def seams(self, host: str) -> Seams:
-        """What that host has of an outside."""
+        """Return the environment of the given host."""
 
     def random(self, purpose: str) -> Random:
-        """The stream of chance for one purpose."""
+        """Return the random stream for the given purpose."""
 
 
 class Crowd:
-    """Shoppers with their devices, the operator, and watchers, each on a host.
+    """Shoppers' devices, an operator, a prober and watchers, each on its own host.
 
-    Where orders are seen to, there are also a merchant and a bookkeeper.
+    If the profile has ``terms``, there are also a merchant and an order feed reader.
 
-    :ivar hosts: their names.
-    :ivar share: what of the shop they use.
-    :ivar busy: how many have not ended yet.
-    :ivar failures: what went wrong with those that have.
-    :ivar wanted: what a flash sale is of, if there is one.
+    :ivar hosts: the names of the clients' hosts.
+    :ivar scope: the accounts and items that the clients may use.
+    :ivar busy: the number of client tasks still running.
+    :ivar failures: the failures of finished client tasks.
+    :ivar sale_item: the item in the flash sale, if there is one.
     """
 
     def __init__(
@@ -59,7 +59,7 @@ class Crowd:
         tally: Tally,
         history: History | None = None,
     ) -> None:
-        """:param history: where operations are noted; a new one by default."""
+        """:param history: the history to record operations in; by default a new one."""
         self.share = share = demand.share
         self.history = History() if history is None else history
         self.hosts: list[str] = []
@@ -128,40 +128,40 @@ class Crowd:
             self._follow(caller.live())
 
     def stop(self) -> None:
-        """Ask all to end with the operation that they have in hand."""
+        """Make every client stop after its current operation."""
         for caller in (*self._callers, *self.watchers):
             caller.stopping = True
 
     def probe(self, shards: Sequence[str]) -> None:
-        """Have each group take a write."""
+        """Start sending a write to each group."""
         self._follow(self.prober.probe(shards, self.operator))
 
     def unproven(self) -> str | None:
-        """Which groups have not taken a write since; None once all have."""
+        """Name the groups that have not accepted a probe write, or return None."""
         self.check()
         return ", ".join(self.prober.unproven) or None
 
     def settle(self) -> None:
-        """Have all find out what they do not know; call it once all have ended."""
+        """Retry operations with unknown outcomes, once the clients have stopped."""
         for caller in self._callers:
             self._follow(caller.find_out())
 
     def sell_out(self) -> None:
-        """End a flash sale: have every shopper buy until there is nothing left."""
+        """End a flash sale by making every shopper buy until the stock is gone."""
         first = {device.user: device for device in reversed(self.devices)}
         for device in first.values():
             assert self.wanted is not None
             self._follow(device.sell_out(self.wanted))
 
     def check(self) -> None:
-        """:raises Exception: what went wrong with one of them."""
+        """Raise the first failure of a client task, if any."""
         for failure in self.failures:
             failure.raiseException()
 
     def at_work(self) -> str | None:
-        """Who has not ended yet; None once all have.
+        """Describe how many client tasks still run, or return None if none does.
 
-        :raises Exception: what went wrong with one of them.
+        :raises Exception: the first failure of a client task.
         """
         self.check()
         return f"{self.busy} are at work" if self.busy else None

@@ -1,4 +1,4 @@
-"""Runs of a live check written by hand: what customers asked, and what they heard."""
+"""Builds the observations of a live check from scripted operations."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ DEVICE = "check-1-user0.0"
 
 
 class HandmadeRun:
-    """A run of one user and the operator; each thing that is done takes 0.1 s.
+    """A scripted run with one user and the operator. Each operation takes 0.1 s.
 
-    :ivar stock: what is there, by item, as the shop knows it.
+    :ivar stock: the shop's current stock, by item.
     """
 
     def __init__(self, *, chaos: bool = False) -> None:
@@ -44,14 +44,14 @@ class HandmadeRun:
     def did(
         self, user: str, call: str, came: Any = None, by: str = "", **args: Any
     ) -> Operation:
-        """An operation that came to this: an answer, a refusal, or nobody knows."""
+        """Add an operation that ends with a response, an error, or None for unknown."""
         operation = self.ask(user, call, by, **args)
         self.now += 0.1
         self.answer(operation, came)
         return operation
 
     def ask(self, user: str, call: str, by: str = "", **args: Any) -> Operation:
-        """An operation that begins now."""
+        """Start an operation now."""
         key = f"{by or user}-{len(self.history.operations)}"
         by = by or {USER: DEVICE, "": DEVICE}.get(user, f"check-1-{user}")
         operation = self.history.begin(user, call, args, key, by)
@@ -59,7 +59,7 @@ class HandmadeRun:
         return operation
 
     def answer(self, operation: Operation, came: Any) -> None:
-        """It comes to this now; None for nothing that is certain."""
+        """Finish an operation now. If ``result`` is None, its outcome stays unknown."""
         if isinstance(came, Refused):
             operation.refused = came
             self.history.end(operation, "refused")
@@ -86,7 +86,7 @@ class HandmadeRun:
         self.did(USER, "add_to_cart", cart, item=item, quantity=quantity)
 
     def buy(self, item: str, quantity: int) -> Operation:
-        """Check out a cart that holds just that."""
+        """Check out a cart that contains only this item."""
         self.stock[item] -= quantity
         self.revision += 1
         line = {"item": item, "name": item, "quantity": quantity, "price": 100}
@@ -104,7 +104,9 @@ class HandmadeRun:
         return self.did("", "get_inventory", self.inventory())
 
     def shop(self) -> None:
-        """A good run: an account, an order, and what is left in the end."""
+        """Script a correct run: create an account, place an order, read the final
+        state.
+        """
         password = SHARE.password("user0.0")
         for item in (A, B):
             self.put(item, 50)
@@ -117,13 +119,13 @@ class HandmadeRun:
         self.end()
 
     def end(self) -> None:
-        """Take the last look."""
+        """Record the final orders and stock."""
         self.seen.orders = {USER: list(self.orders)}
         self.seen.stock = dict(self.stock)
 
     def wrong(self) -> dict[str, list[str]]:
-        """What the verdict finds wrong, by guarantee."""
-        # The findings of a verdict are the run's: each gets its own.
+        """Evaluate the run and return its problems, by guarantee."""
+        # Evaluation adds to the findings, so work on a copy.
         seen = replace(self.seen, findings=deepcopy(self.seen.findings))
         chapters = judge(seen).chapters.items()
         return {name: chapter.wrong for name, chapter in chapters if chapter.wrong}

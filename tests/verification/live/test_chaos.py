@@ -1,4 +1,4 @@
-"""Faults of a live check: through a real admin port, and each of them ends."""
+"""Tests for ``check --live --chaos``, using a real admin port."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ from tests.system.waiting import CONDITION_SECONDS_MAX
 from tests.verification.live.runs import HandmadeRun
 
 SHARD = ("s1r0", "s1r1", "s1r2")
-"""The only group with a replica to spare."""
+"""The only group that is large enough for faults."""
 
 
 class Quick(Random):
-    """Chance that never waits."""
+    """A random source that makes every pause zero seconds long."""
 
     @override
     def uniform(self, a: float, b: float) -> float:
@@ -38,7 +38,7 @@ class Quick(Random):
 
 
 class Forgetful(ProtocolWrapper):
-    """Pauses replicas, but does not say so."""
+    """Executes a pause command, then drops the connection without responding."""
 
     @override
     def dataReceived(self, data: bytes) -> None:
@@ -48,7 +48,7 @@ class Forgetful(ProtocolWrapper):
 
 
 class ChaosTests(TestCase):
-    """A process of all replicas behind an admin port."""
+    """Runs all replicas in one process behind an admin port."""
 
     timeout = CONDITION_SECONDS_MAX
 
@@ -59,7 +59,7 @@ class ChaosTests(TestCase):
         self.serve(*self.world.topology.names)
 
     def serve(self, *names: str) -> None:
-        """Have one process run these and serve the admin port, others one each."""
+        """Run the named replicas with the admin port, and each other replica alone."""
         clock: Any = reactor
         others = [name for name in self.world.topology.names if name not in names]
         self.process = Process(self.world, clock, *names)
@@ -83,7 +83,7 @@ class ChaosTests(TestCase):
         self.processes = processes
 
     async def until_alone(self) -> None:
-        """A client has gone before its connection's end is known here."""
+        """Wait until the server has noticed that all clients disconnected."""
         while self.factory.connections_count:
             await self.pause()
 
@@ -106,7 +106,7 @@ class ChaosTests(TestCase):
         )
 
     async def rage_until(self, enough: Callable[[], bool]) -> None:
-        """Strike until that is so, and end."""
+        """Inject faults until ``enough`` is true, then stop."""
         raging = self.chaos()
         done = Deferred.fromCoroutine(raging.rage())
         while not enough():
@@ -130,7 +130,7 @@ class ChaosTests(TestCase):
         return {fault.kind for fault in self.seen.faults}
 
     async def test_every_fault_ends(self) -> None:
-        """All kinds strike, at replicas that their group can spare, and end."""
+        """Every kind of fault is injected and undone, only in large enough groups."""
         wanted = {kind.begin for kind in KINDS}
         await self.rage_until(lambda: self.kinds() == wanted)
         self.assert_well()
@@ -140,7 +140,6 @@ class ChaosTests(TestCase):
             self.assertGreaterEqual(fault.until, fault.since)
 
     async def test_start_fails_at_first(self) -> None:
-        """What does not end at once is told to end until it does."""
         self.patch(chaos, "UNDOING_PAUSE_SECONDS", 0.01)
         self.world.held = {*SHARD}
         raging = self.chaos()
@@ -156,7 +155,7 @@ class ChaosTests(TestCase):
         self.assert_well()
 
     async def test_never_ends(self) -> None:
-        """Where a replica cannot be brought back the verdict says what to do."""
+        """If a replica cannot be restarted, the report gives the command to do it."""
         self.patch(chaos, "UNDOING_PAUSE_SECONDS", 0.01)
         self.patch(chaos, "UNDOING_SECONDS_MAX", 0.1)
         self.world.held = {*SHARD}
@@ -171,7 +170,6 @@ class ChaosTests(TestCase):
         )
 
     async def test_never_begins(self) -> None:
-        """What nobody answers for is no fault that there was."""
         self.patch(chaos, "UNDOING_PAUSE_SECONDS", 0.01)
         self.patch(chaos, "UNDOING_SECONDS_MAX", 0.1)
         self.patch(chaos, "KINDS", (Kind("pause", "resume"),))
@@ -183,7 +181,7 @@ class ChaosTests(TestCase):
         self.assertEqual(self.seen.findings.faults.total(), 0)
 
     async def test_answer_lost(self) -> None:
-        """A fault whose beginning was not answered is known by its end."""
+        """A fault whose command got no response is recorded once it is undone."""
         self.patch(chaos, "KINDS", (Kind("pause", "resume"),))
         forgetful = WrappingFactory(self.factory)
         forgetful.protocol = Forgetful
@@ -201,14 +199,13 @@ class ChaosTests(TestCase):
         self.assert_well()
 
     async def test_alone(self) -> None:
-        """A replica whose process dies with it is restarted instead of killed."""
         self.serve("lb0", "lb1", "it0")
         await self.rage_until(lambda: "restart" in self.kinds())
         self.assertNotIn("kill", self.kinds())
         self.assert_well()
 
     async def test_not_allowed(self) -> None:
-        """Where faults are not allowed, or the admin line is not there, it is said."""
+        """The error names the missing setting, or the required group size."""
 
         listen = self.configuration.admin_listen
 
@@ -227,7 +224,6 @@ class ChaosTests(TestCase):
         self.assertIn("a group of 4 replicas", refused())
 
     async def test_tried_out(self) -> None:
-        """That the admin line answers is known before anybody shops."""
         await self.chaos().try_out()
         self.configuration = Configuration(
             self.world.topology, admin_listen="unix:nobody", chaos=True
@@ -236,8 +232,7 @@ class ChaosTests(TestCase):
             await self.chaos().try_out()
 
     async def test_switched_off(self) -> None:
-        """A cluster that was started without faults is told of, and what to set; what
-        it was asked for to find that out is nobody's concern."""
+        """The error names the setting to change but not the probe command."""
         self.cluster.chaos = False
         with self.assertRaises(CannotCheck) as raised:
             await self.chaos().try_out()

@@ -1,4 +1,4 @@
-"""The end of a live check, where it does not come to pass."""
+"""Tests for the final phase of a live check when groups reject writes."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.verification.live.runs import SHARE, HandmadeRun
 
 
 class EndingTests(SynchronousTestCase):
-    """A crowd of two users, one on either shard, whose calls a script answers."""
+    """Runs two users, one on each shard, against a scripted server."""
 
     @override
     def setUp(self) -> None:
@@ -47,25 +47,23 @@ class EndingTests(SynchronousTestCase):
         return Random(purpose)
 
     def answer(self, request: dict[str, Any]) -> dict[str, Any]:
-        """New accounts are to be on s1; of others' sessions the shard is known."""
+        """Fail the calls to groups that are down. New accounts go to s1."""
         group = (request.get("session") or "s1.").partition(".")[0]
         if group in self.down:
             return error("unavailable")
         return ok(revision=1, version=1, items=[], orders=[], next=None)
 
     def missing(self) -> str:
-        """What is said to take no writes, once the time is over."""
+        """Run the final phase and return the groups that it reports as not serving."""
         ending = Ending(self.crowd, self.seams("").clock, self.seen)
         self.group.run(ending.settle(), 2 * ENDING_SECONDS_MAX)
         self.assertIsNone(self.seen.awaited[SERVING])
         return self.seen.missing[SERVING]
 
     def test_one_group(self) -> None:
-        """Of all groups those are named that take no write, and not those that nobody
-        asked for one because another did not answer."""
+        """Groups that the prober never reached are not blamed."""
         self.assertEqual(self.missing(), "s1")
 
     def test_all_groups(self) -> None:
-        """Where none takes a write, all are named."""
         self.down = {"s1", "s2", "it"}
         self.assertEqual(self.missing(), "lb, s1, s2, it")

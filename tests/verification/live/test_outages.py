@@ -1,4 +1,4 @@
-"""For how long groups answer nobody, and whose silence a wait is."""
+"""Tests for measuring outages and attributing them to groups."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ OTHER = f"{SHARE.prefix}user1"
 
 
 class OutageTests(SynchronousTestCase):
-    """Customers ask from second 1 on, in the order of the test's lines."""
+    """Each test scripts operations at given seconds, starting from second 1."""
 
     @override
     def setUp(self) -> None:
@@ -45,7 +45,7 @@ class OutageTests(SynchronousTestCase):
             self.run_.answer(each, {**CART, **ITEMS})
 
     def assert_silent(self, **seconds: float) -> None:
-        """Those groups were silent so long, and others as little as before."""
+        """Assert these longest outages, and that the other groups' are unchanged."""
         told = Outages(self.seen).longest
         self.assertEqual(set(told), set(self.quiet))
         for group, (length, _) in told.items():
@@ -53,13 +53,13 @@ class OutageTests(SynchronousTestCase):
             self.assertAlmostEqual(length, expected, msg=group)
 
     def test_nobody_waits(self) -> None:
-        """Whom nobody asks owes no answer."""
         self.answer(9.1, self.ask(USER, "get_cart", 9))
         self.assert_silent()
 
     def test_from_a_call_on(self) -> None:
-        """A silence lasts from the first of those who wait to the next answer, and who
-        gives up in between does not end it."""
+        """An outage lasts from the first call to the next response, even if it is
+        abandoned.
+        """
         look = self.ask("", "get_inventory", 2)
         self.at(3)
         self.run_.history.end(look, "nothing")
@@ -72,7 +72,6 @@ class OutageTests(SynchronousTestCase):
         self.assertAlmostEqual(since, self.seen.began + 2)
 
     def test_after_shopping(self) -> None:
-        """It goes on until the group answers, though customers were told to stop."""
         look = self.ask("", "get_inventory", 9.5)
         self.answer(9.9, self.ask(OTHER, "get_cart", 9.8))
         self.answer(11.1, self.ask(USER, "get_cart", 11))
@@ -81,15 +80,15 @@ class OutageTests(SynchronousTestCase):
         self.assert_silent(it=14.5, lb=0.4)
 
     def test_silent_to_the_end(self) -> None:
-        """Who answers nobody any more has been silent until all was over."""
         self.ask("", "get_inventory", 9.5)
         for second in range(10, 70):
             self.answer(second + 0.1, self.ask(USER, "get_cart", second))
         self.assert_silent(it=59.6, lb=0.6)
 
     def test_of_another(self) -> None:
-        """Who waits for the inventory, too, does not charge shards and balancers with
-        that, neither which began to wait later nor which wait just as long."""
+        """Shards and balancers are not blamed for calls that also wait for the
+        inventory.
+        """
         buys = self.ask(OTHER, "checkout", 2)
         looks = self.ask("", "get_inventory", 2.1)
         changes = self.ask("operator", "update_inventory", 2.2, item=A)
@@ -98,7 +97,6 @@ class OutageTests(SynchronousTestCase):
         self.assert_silent(it=12.0, lb=1.0)
 
     def test_of_the_group_too(self) -> None:
-        """From when somebody waits for a shard alone it is charged."""
         looks = self.ask("", "get_inventory", 2)
         buys, shows = self.ask(USER, "checkout", 2.1), self.ask(USER, "get_cart", 2.2)
         self.answer(2.4, self.ask(OTHER, "get_cart", 2.3))
@@ -106,7 +104,6 @@ class OutageTests(SynchronousTestCase):
         self.assert_silent(it=4.0, s1=3.8, lb=3.6)
 
     def test_of_the_balancers(self) -> None:
-        """Where all wait for nothing in common but the balancers, it is they."""
         waiting = [
             self.ask("", "get_inventory", 2),
             self.ask(USER, "get_cart", 2.1),
@@ -116,14 +113,12 @@ class OutageTests(SynchronousTestCase):
         self.assert_silent(lb=6.0)
 
     def test_not_asked(self) -> None:
-        """Of a group that nobody asked no time is told."""
         self.seen.groups = ("lb", "s1", "s2", "s3", "it")
         self.assertRegex(judge(self.seen)["L1"].looked_at, "it .* s; s3 was not asked$")
         self.assertNotIn("s3", Outages(self.seen).longest)
 
     def test_shard_not_known(self) -> None:
-        """Who never heard on which shard an account was to be may have waited for any:
-        none that gave no answer is said not to have been asked."""
+        """If a waiting call's shard is unknown, no silent shard is reported as idle."""
         self.seen.groups = ("lb", "s1", "s2", "s3", "it")
         for number in range(3):
             name = f"{OTHER}{number}"

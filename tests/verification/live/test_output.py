@@ -1,4 +1,4 @@
-"""What a live check writes is whole, and until then all is as it was."""
+"""Tests that a live check writes its output files atomically."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class OutputTests(SynchronousTestCase):
                 raise KeyError
 
     def test_written(self) -> None:
-        """It replaces what was there, with its mode, and leaves nothing else."""
+        """The new file keeps the old one's mode, and no temporary file is left."""
         self.path.write_text("older")
         self.path.chmod(0o640)
         with beside(self.path) as output:
@@ -40,7 +40,6 @@ class OutputTests(SynchronousTestCase):
         self.assertEqual(self.path.stat().st_mode & 0o777, 0o640)
 
     def test_not_written(self) -> None:
-        """Where nothing comes of the run, or of the writing, all is as it was."""
         for before in ({}, {"report.html": "older"}):
             for name, text in before.items():
                 (self.folder / name).write_text(text)
@@ -52,7 +51,6 @@ class OutputTests(SynchronousTestCase):
             self.assertEqual(self.files(), before)
 
     def test_linked(self) -> None:
-        """Through a link the file is written that it leads to."""
         link = self.folder / "link"
         link.symlink_to("report.html")
         with beside(link) as output:
@@ -63,7 +61,6 @@ class OutputTests(SynchronousTestCase):
         self.assertEqual(self.path.read_text(), "newer")
 
     def test_no_file(self) -> None:
-        """What is no file is written to, and not replaced."""
         with beside(Path(os.devnull)) as output:
             assert output is not None
             with output.written() as file:
@@ -71,7 +68,6 @@ class OutputTests(SynchronousTestCase):
         self.assertTrue(Path(os.devnull).is_char_device())
 
     def test_pipe(self) -> None:
-        """A pipe is written to by whatever name it has."""
         reading, writing = os.pipe()
         self.addCleanup(os.close, reading)
         self.addCleanup(os.close, writing)
@@ -82,7 +78,6 @@ class OutputTests(SynchronousTestCase):
         self.assertEqual(os.read(reading, 100), b"newer")
 
     def test_cannot(self) -> None:
-        """A place that cannot be written is refused at once, by its name."""
         for path in (self.folder, self.folder / "no" / "such"):
             with self.assertRaises(CannotCheck) as raised, beside(path):
                 pass

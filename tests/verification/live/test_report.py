@@ -1,4 +1,4 @@
-"""What a live check leaves behind: the report for a browser, and the history."""
+"""Tests for the HTML report, the history file and the statistics of a live check."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ VOID = {"meta", "br"}
 
 
 class Parsed(HTMLParser):
-    """A page as a browser takes it.
+    """A parsed HTML page.
 
-    :ivar elements: names and attributes, in order.
-    :ivar text: all of it.
-    :ivar unclosed: elements that have not ended.
+    :ivar elements: the tag and attributes of each element, in order.
+    :ivar text: the page's text content.
+    :ivar unclosed: the tags that were never closed.
     """
 
     def __init__(self, html: str) -> None:
@@ -74,7 +74,7 @@ class ReportCase(SynchronousTestCase):
 
 class PageTests(ReportCase):
     def test_clean(self) -> None:
-        """The page tells the verdict, what was asked for, and every call."""
+        """The page shows the verdict, the run's settings and every call."""
         self.run_.shop()
         parsed = self.page()
         for text in ("✓ clean", "check-1 at test", "10 of 10 s", "add_to_cart"):
@@ -83,7 +83,6 @@ class PageTests(ReportCase):
         self.assertEqual(parsed.of_class("bad"), [])
 
     def test_alone(self) -> None:
-        """It runs nothing and asks nobody for anything."""
         self.run_.shop()
         html = self.html()
         parsed = Parsed(html)
@@ -95,7 +94,6 @@ class PageTests(ReportCase):
         self.assertNotRegex(html, r"https?://|@import|url\([^#]")
 
     def test_escaped(self) -> None:
-        """Whatever a shop answers is text, in the verdict and in the timeline."""
         self.run_.shop()
         evil = "</title><script>alert('1')</script>&amp;\""
         self.run_.did(USER, "get_cart", Refused("conflict", evil))
@@ -109,7 +107,6 @@ class PageTests(ReportCase):
         self.assertGreaterEqual(parsed.text.count(evil), 5)
 
     def test_violation(self) -> None:
-        """The operations of a violation stand out in the timeline, and are listed."""
         self.run_.shop()
         stale = self.run_.look()
         stale.answer["items"][0]["stock"] = 50
@@ -129,8 +126,7 @@ class PageTests(ReportCase):
         self.assertIn(f"#op{number}", hrefs)
 
     def test_lanes(self) -> None:
-        """Every group, every customer and the faults have a lane, each operation a bar
-        that says what it was, and each change of a leader a line."""
+        """The timeline shows its lanes, every operation and leader changes."""
         self.run_.shop()
         self.seen.offices = [
             Office("s1", "s1r0", 1, 100, 102),
@@ -153,7 +149,7 @@ class PageTests(ReportCase):
         self.assertIn(f"{unknown.call} · perhaps done", parsed.text)
 
     def test_many_operations(self) -> None:
-        """Of very many operations the odd and the slow ones are drawn."""
+        """With too many operations, only the failed and the slowest ones are drawn."""
         self.run_.shop()
         for _ in range(LIVE_BARS_MAX):
             self.run_.did(USER, "get_cart", {"version": 2, "items": []})
@@ -166,15 +162,14 @@ class PageTests(ReportCase):
         self.assertIn("8 quick operations that were done are not drawn", self.html())
 
     def test_nothing_done(self) -> None:
-        """A run without a single operation has a report, too."""
         parsed = self.page()
         self.assertIn("nothing that this run could show", parsed.text)
 
     def test_no_secrets(self) -> None:
-        """Neither file holds a password or a session token."""
+        """Neither the report nor the history contains a password or a session token."""
         self.run_.shop()
         self.run_.did("operator", "login", {"session": "it.token"}, password="secret99")
-        # A violation tells all of an operation: this login cannot have been.
+        # This impossible login causes a violation, which prints the whole operation.
         args = {"username": USER, "password": SHARE.password("another")}
         self.run_.did(USER, "login", {"user": USER, "session": "s1.token"}, **args)
         file = io.StringIO()
@@ -188,7 +183,6 @@ class PageTests(ReportCase):
 
 class HistoryFileTests(ReportCase):
     def test_lines(self) -> None:
-        """Each operation is a line of JSON, with its order, its times and its end."""
         self.run_.shop()
         self.run_.did(USER, "checkout", Refused("empty_cart", "It is empty."))
         self.run_.did(USER, "checkout")
@@ -209,7 +203,6 @@ class HistoryFileTests(ReportCase):
 
 class FiguresTests(ReportCase):
     def test_rows(self) -> None:
-        """Each call has its endings counted, and its latencies."""
         self.run_.shop()
         self.run_.did(USER, "checkout", Refused("empty_cart", "It is empty."))
         self.run_.did(USER, "checkout")
@@ -222,6 +215,5 @@ class FiguresTests(ReportCase):
         self.assertIsNone(figures.Row("x", checkout.endings, ()).quantile(0.5))
 
     def test_quantiles(self) -> None:
-        """Of a hundred the 99th is p99, and the last the longest."""
         row = figures.Row("x", Counter(), tuple(n / 100 for n in range(100)))
         self.assertEqual([row.quantile(q) for q in (0.5, 0.99, 1.0)], [0.5, 0.99, 0.99])

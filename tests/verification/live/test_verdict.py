@@ -1,4 +1,4 @@
-"""The verdict on a live check: what is right is clean, and what is wrong is found."""
+"""Tests that a live check passes correct runs and reports each kind of violation."""
 
 from __future__ import annotations
 
@@ -22,14 +22,16 @@ from tests.verification.live.runs import SHARE, USER, A, B, HandmadeRun
 
 
 class VerdictTests(SynchronousTestCase):
-    """Runs written by hand, each with at most one thing that must not be."""
+    """Each test scripts a run with at most one violation."""
 
     def setUp(self) -> None:
         self.run_ = HandmadeRun()
         self.seen = self.run_.seen
 
     def assert_wrong(self, guarantee: str, *parts: str) -> None:
-        """One guarantee alone is broken, and all parts are said."""
+        """Assert that only ``guarantee`` is violated, with all ``parts`` in its
+        messages.
+        """
         wrong = self.run_.wrong()
         self.assertEqual(list(wrong), [guarantee], wrong)
         for part in parts:
@@ -40,7 +42,7 @@ class VerdictTests(SynchronousTestCase):
             return command.conclude(self.seen, None, lambda step: None)
 
     def test_clean(self) -> None:
-        """A good run is clean, and it is said what was looked at."""
+        """A correct run passes, and the report summarises what was checked."""
         self.run_.shop()
         self.assertEqual(self.run_.wrong(), {})
         report = judge(self.seen)
@@ -54,7 +56,7 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(self.status(), 0)
 
     def test_stale_read(self) -> None:
-        """A read that misses what was acknowledged before it ends with status 1."""
+        """A read that misses an acknowledged write violates S5 (exit status 1)."""
         self.run_.shop()
         self.run_.stock[A] = 50
         self.run_.look()
@@ -62,14 +64,16 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(self.status(), 1)
 
     def test_lost_write(self) -> None:
-        """An acknowledged line that the next read of the cart has not is found."""
+        """A cart read that lacks an acknowledged line violates S5."""
         self.run_.shop()
         self.run_.add(B, 1, 3)
         self.run_.did(USER, "get_cart", {"version": 2, "items": []})
         self.assert_wrong("S5", f"the cart of {USER}")
 
     def test_older_revision(self) -> None:
-        """A read of an older revision is wrong, though this run's items are equal."""
+        """A revision that goes backwards violates S5, even if this run's items are
+        equal.
+        """
         self.run_.shop()
         self.run_.revision += 5
         self.run_.look()
@@ -78,7 +82,7 @@ class VerdictTests(SynchronousTestCase):
         self.assert_wrong("S5", "no older revision")
 
     def test_lost_order(self) -> None:
-        """An acknowledged order that no list shows is lost, and its stock is gone."""
+        """An acknowledged order that is missing at the end violates S1 and S7."""
         self.run_.shop()
         self.seen.orders[USER].clear()
         wrong = self.run_.wrong()
@@ -87,13 +91,13 @@ class VerdictTests(SynchronousTestCase):
         self.assertIn("given 50, in stock 48, sold 0", wrong["S7"][0])
 
     def test_changed_order(self) -> None:
-        """An order is shown as it was acknowledged."""
+        """An order that differs from its checkout response violates S1."""
         self.run_.shop()
         self.seen.orders[USER][0] = {**self.run_.orders[0], "total": 199}
         self.assert_wrong("S1", '"total":199')
 
     def test_another_total(self) -> None:
-        """An order is not taken at another total than its user has expected."""
+        """An order whose total differs from ``expected_total`` violates S8."""
         self.run_.shop()
         self.run_.add(B, 1, 3)
         self.run_.buy(B, 1).args["expected_total"] = 99
@@ -101,8 +105,7 @@ class VerdictTests(SynchronousTestCase):
         self.assert_wrong("S8", "O3", "expected_total=99")
 
     def test_cancelled_order(self) -> None:
-        """An order that was cancelled meanwhile is as it was ordered, and its stock is
-        back."""
+        """An order that is later cancelled and restocked is not a violation."""
         self.run_.shop()
         self.run_.stock[A] = 50
         self.run_.revision += 1
@@ -113,27 +116,27 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(self.run_.wrong(), {})
 
     def test_order_not_listed(self) -> None:
-        """A list that lacks an order which was acknowledged before it is wrong."""
+        """A list that lacks a previously acknowledged order violates S8."""
         self.run_.shop()
         empty: dict[str, Any] = {"orders": [], "next": None}
         self.run_.did(USER, "list_orders", empty, limit=1000)
         self.assert_wrong("S8", "O5", "lacks")
 
     def test_stock_lost(self) -> None:
-        """What was given is in stock or sold."""
+        """Stock that is neither present nor sold violates S7."""
         self.run_.shop()
         self.seen.stock = {A: 48, B: 49}
         self.assert_wrong("S7", "given 50, in stock 49, sold 0", "somebody else")
 
     def test_stock_unknown(self) -> None:
-        """Where a change may or may not have been done no sum is expected."""
+        """The stock balance is not checked if a stock change has an unknown outcome."""
         self.run_.shop()
         self.run_.did("operator", "update_inventory", item=A, quantity_change=5)
         self.assertEqual(self.run_.wrong(), {})
         self.assertEqual(judge(self.seen)["S7"].verdict, "not seen")
 
     def test_order_of_nobody(self) -> None:
-        """An order whose checkout was refused must not be there (S10)."""
+        """An order whose checkout was rejected violates S10."""
         self.run_.shop()
         self.run_.add(B, 1, 3)
         self.run_.did(USER, "checkout", Refused("price_changed", "no", _PRICES))
@@ -144,15 +147,14 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(looked_at, "2 orders, 1 refused checkout")
 
     def test_refusals_unseen(self) -> None:
-        """Where nobody's orders are known, nothing shows that a refusal was meant."""
+        """S10 is not checked if no user's orders could be read."""
         self.run_.shop()
         self.run_.did(USER, "checkout", Refused("price_changed", "no", _PRICES))
         self.seen.orders.clear()
         self.assertEqual(judge(self.seen)["S10"].verdict, "not seen")
 
     def test_order_of_unknown_checkout(self) -> None:
-        """An order that a checkout without an answer has placed is none of them, and
-        the inventory's reads count with it."""
+        """A checkout with an unknown outcome may have bought stock."""
         self.run_.shop()
         self.run_.add(B, 1, 3)
         unknown = self.run_.buy(B, 1)
@@ -166,7 +168,7 @@ class VerdictTests(SynchronousTestCase):
         self.assertIn("S5", self.run_.wrong())
 
     def test_two_orders_of_unknown_checkout(self) -> None:
-        """A checkout without an answer has placed one order at most."""
+        """A checkout with an unknown outcome accounts for at most one order."""
         self.run_.shop()
         self.run_.add(B, 1, 3)
         unknown = self.run_.buy(B, 1)
@@ -177,33 +179,33 @@ class VerdictTests(SynchronousTestCase):
         self.assertIn("order s1-9", self.run_.wrong()["S10"][0])
 
     def test_two_homes(self) -> None:
-        """A username is on one shard (S9)."""
+        """A username that is reported on two shards violates S9."""
         self.run_.shop()
         args = {"username": USER, "password": "?"}
         self.run_.did(USER, "create_account", {"user": USER, "shard": "s2"}, **args)
         self.assertIn("user0 is on s1, s2", self.run_.wrong()["S9"][0])
 
     def test_unknown_session(self) -> None:
-        """A session that the operator was given stays known (S1)."""
+        """Rejecting the operator's valid session violates S1."""
         self.run_.shop()
         gone = Refused("unauthenticated", "who?")
         self.run_.did("operator", "remove_item", gone, item=A)
         self.assert_wrong("S1", "a session that was given is known", "who?")
 
     def test_two_leaders(self) -> None:
-        """Two replicas that lead in one term are found (S2)."""
+        """Two leaders in one term violate S2."""
         self.run_.shop()
         self.seen.leaders = {("s1", 4): {"s1r0", "s1r2"}, ("s1", 5): {"s1r0"}}
         self.assert_wrong("S2", "s1 in term 4: s1r0, s1r2")
 
     def test_different_digests(self) -> None:
-        """Replicas that differ after the same index are found (S4)."""
+        """Different digests at the same index violate S4."""
         self.run_.shop()
         self.seen.digests = {("s1", 1024): {"s1r0": "aa", "s1r1": "ab"}}
         self.assert_wrong("S4", "s1 at index 1024: s1r0 has aa, s1r1 has ab")
 
     def test_feed_differs(self) -> None:
-        """A feed's table and a read of the same revision are equal (F3)."""
+        """A feed that disagrees with a read of the same revision violates F3."""
         self.run_.shop()
         seams: Any = SimpleNamespace(clock=Clock())
         watcher = Watcher("watcher0", seams, self.seen.findings, SHARE)
@@ -212,8 +214,7 @@ class VerdictTests(SynchronousTestCase):
         self.assert_wrong("feeds", "watcher0 shows", "at revision 3")
 
     def test_never_served_again(self) -> None:
-        """What does not come to pass in the end is a violation, unless somebody had no
-        patience."""
+        """A missed liveness deadline is a violation, unless the run was interrupted."""
         self.run_.shop()
         for what in (final_checks.SERVING, final_checks.PLACED, final_checks.CAUGHT_UP):
             self.seen.awaited[what] = None
@@ -231,8 +232,7 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(note, "not within 5 s: all groups take writes; s1, asked with")
 
     def test_nobody_could_be_asked(self) -> None:
-        """Orders that nobody could be asked for are not seen, and yet not all have had
-        their answers."""
+        """If no orders can be read, L1 is violated and S8 is not checked."""
         self.run_.shop()
         self.seen.orders = {}
         self.seen.awaited[final_checks.PLACED] = None
@@ -242,7 +242,7 @@ class VerdictTests(SynchronousTestCase):
         self.assertRegex("\n".join(judge(self.seen).lines()), r"S8 .* not seen  noth")
 
     def test_wrong_is_seen(self) -> None:
-        """Of what is wrong it is not said that nothing was seen."""
+        """A violated guarantee is not also described as unchecked."""
         self.run_.shop()
         self.seen.awaited[final_checks.CAUGHT_UP] = None
         self.seen.missing[final_checks.CAUGHT_UP] = "watcher0"
@@ -250,13 +250,13 @@ class VerdictTests(SynchronousTestCase):
         self.assertRegex(line, r"WRONG$")
 
     def test_not_asked(self) -> None:
-        """Of every group it is said how long it gave no answer, or why that is not."""
+        """The outage summary also names the groups that got no requests."""
         self.run_.shop()
         self.seen.groups = ("lb", "s1", "s2", "it")
         self.assertRegex(judge(self.seen)["L1"].looked_at, "it .* s; s2 was not asked$")
 
     def test_told_to_people(self) -> None:
-        """What an operation was is told without quotes and braces of a program."""
+        """An operation is formatted as readable text, not as a Python repr."""
         unknown = self.run_.did(USER, "add_to_cart", item=A, quantity=2)
         self.assertEqual(
             str(unknown),
@@ -269,8 +269,7 @@ class VerdictTests(SynchronousTestCase):
         )
 
     def test_unknown(self) -> None:
-        """Of an operation whose outcome is unknown it is not said that nothing was
-        done: that was its last sending alone."""
+        """The last attempt's "nothing was done" is not shown for an unknown outcome."""
         unknown = self.run_.did(USER, "checkout")
         unknown.refused = Refused("unavailable", "Nothing was done.")
         self.assertEqual(
@@ -283,7 +282,7 @@ class VerdictTests(SynchronousTestCase):
         self.assertNotIn("Nothing was done", self.run_.wrong()["S5"][0])
 
     def test_outage(self) -> None:
-        """An outage is no violation, but its length is told, group by group."""
+        """An outage is not a violation, but its length is reported for each group."""
         self.run_.shop()
         look = self.run_.ask(USER, "get_cart")
         self.run_.now += 7
@@ -293,13 +292,13 @@ class VerdictTests(SynchronousTestCase):
         self.assertIn("s1 7.0 s", report["L1"].looked_at)
 
     def test_customer_fails(self) -> None:
-        """An answer that no customer understands is a violation of its own."""
+        """A customer that crashes on a malformed response violates L1."""
         self.run_.shop()
         self.seen.failures = ["Traceback\n...\nbuiltins.KeyError: 'version'\n"]
         self.assert_wrong("L1", "KeyError: 'version'")
 
     def test_customers_checks(self) -> None:
-        """What customers themselves find is told with its guarantee."""
+        """Checks that fail during the workload are reported under their guarantee."""
         self.run_.shop()
         operation = self.run_.did(USER, "get_cart", {"version": 2, "items": []})
         self.seen.findings.require("K4 a device never sees an older cart", 0, operation)
@@ -308,7 +307,6 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(self.seen.findings.violations[0].operations, [operation])
 
     def test_every_check_has_a_chapter(self) -> None:
-        """Whatever check fails, the verdict has a line for it."""
         found = set()
         for folder in ("verification/workload", "verification/live"):
             for path in (Path(cartnet.__path__[0]) / folder).glob("*.py"):

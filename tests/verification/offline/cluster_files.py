@@ -1,4 +1,4 @@
-"""The files of a whole cluster, made by the real machines and the real storage."""
+"""Creates a whole cluster's files with the real state machines and storage."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ HASH = "$argon2id$hash"
 
 
 def topology(hosts: int = 1) -> Topology:
-    """Two shards; three replicas of every group, on the hosts in turn."""
+    """Return two shards and three replicas per group, spread round-robin over hosts."""
     host = cycle(range(1, hosts + 1))
 
     def group(name: str, kind: Any, port: int) -> Group:
@@ -44,7 +44,7 @@ def topology(hosts: int = 1) -> Topology:
 
 
 def done(deferred: Deferred[Any]) -> Any:
-    """The result of a Deferred that has fired."""
+    """Return the result of a Deferred that has already fired."""
     results: list[Any] = []
     deferred.addBoth(results.append)
     (result,) = results
@@ -54,12 +54,12 @@ def done(deferred: Deferred[Any]) -> Any:
 
 
 def token_bytes(name: str, size: int) -> bytes:
-    """What no other replica draws."""
+    """Return fake random bytes that are unique to a replica."""
     return name.encode().ljust(size, b".")
 
 
 class GroupFiles:
-    """The storages of a group, and a log that reaches all of them."""
+    """The storage of each replica in a group, with a log that is written to all."""
 
     def __init__(self, data: Path, group: Group) -> None:
         self.group = group
@@ -81,7 +81,7 @@ class GroupFiles:
         self.propose(commands.Found(f"id-of-{group.name}"))
 
     def propose(self, command: Command, *, behind: tuple[str, ...] = ()) -> Any:
-        """Append a command everywhere, apply it, but not at those ``behind``."""
+        """Append a command on all replicas; apply it except on those ``behind``."""
         stamped = Stamped(1_000 + self.index, command)
         return self.append(msgspec.json.encode(stamped), behind=behind)
 
@@ -97,7 +97,7 @@ class GroupFiles:
         return answer
 
     def compact(self, **through: int) -> None:
-        """Drop the entries up to an index, replica by replica."""
+        """Compact each named replica's log up to the given index."""
         for name, index in through.items():
             done(self.storages[name].flush())
             done(self.storages[name].write(Write(compact_through=index, sync=False)))
@@ -108,9 +108,10 @@ class GroupFiles:
 
 
 class ClusterFiles:
-    """A cluster in which something was sold; close it before its files are read.
+    """A cluster with some orders. Close it before reading its files.
 
-    Ann and Cat live on s1, Bob on s2. Ann and Bob have orders; Cat's is pending.
+    Ann and Cat are on s1, and Bob is on s2. Ann and Bob have placed orders, and Cat's
+    order is pending.
     """
 
     def __init__(self, data: Path) -> None:
@@ -126,7 +127,7 @@ class ClusterFiles:
             self.checkout("bob", "s2", None)
         self.begin("cat", "s1", "cut-off")
         self.groups["s1"].append(NULL_COMMAND)
-        # Some hear of the last commit later than others.
+        # Some replicas have not learnt of the last commits.
         self.add("bob", "s2", "C", None, behind=("s2r1", "s2r2"))
         self.add("bob", "s2", "C", None, behind=("s2r2",))
 
@@ -175,6 +176,6 @@ class ClusterFiles:
 
 
 def names() -> Iterator[str]:
-    """Every replica's."""
+    """Yield the name of every replica."""
     for group in topology().groups:
         yield from group.names

@@ -1,4 +1,4 @@
-"""Every kind of damage in a cluster's files is found, and said of the right one."""
+"""Tests that ``cartnet check`` finds each kind of damage and names the right file."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class CheckCase(SynchronousTestCase):
         return run(Configuration(topology(), data=self.data), lambda step: None)
 
     def edit(self, replica: str, *statements: str) -> None:
-        """Change a file as any other program does."""
+        """Modify a replica's file directly with SQL."""
         connection = sqlite.connect(self.data / f"{replica}.db", isolation_level=None)
         try:
             for statement in statements:
@@ -69,7 +69,7 @@ class CheckCase(SynchronousTestCase):
             connection.close()
 
     def put_entry(self, replica: str, index: int, term: int, command: bytes) -> None:
-        """Put another entry into a log, with its checksum."""
+        """Overwrite a log entry, with a valid checksum."""
         checksum = journal.checksum(index, term, command)
         self.edit(
             replica,
@@ -78,7 +78,7 @@ class CheckCase(SynchronousTestCase):
         )
 
     def save_hard_state(self, replica: str, new: HardState) -> None:
-        """Keep another term and vote, with their checksum."""
+        """Overwrite the term and vote, with a valid checksum."""
         connection = sqlite.connect(self.data / f"{replica}.db", isolation_level=None)
         try:
             cursor = connection.cursor()
@@ -87,8 +87,7 @@ class CheckCase(SynchronousTestCase):
             connection.close()
 
     def edit_group(self, group: str, *statements: str) -> None:
-        """Change all of a group's files alike, their digests with them: a group that
-        was wrong from the first."""
+        """Make the same change in all of a group's files, and drop their digests."""
         for name in topology().group(group).names:
             self.edit(name, *statements, "DROP TABLE digest", "DELETE FROM digests")
 
@@ -100,7 +99,10 @@ class CheckCase(SynchronousTestCase):
         }
 
     def assert_wrong(self, guarantee: str, *parts: str, alone: bool = True) -> None:
-        """Exactly one thing is wrong, with that guarantee, and all parts are said."""
+        """Assert a violation of ``guarantee`` whose message contains all ``parts``.
+
+        With ``alone``, it must be the only problem in the report.
+        """
         wrong = self.wrong(self.check())
         self.assertIn(guarantee, wrong)
         if alone:
@@ -112,7 +114,7 @@ class CheckCase(SynchronousTestCase):
 
 class HealthyTests(CheckCase):
     def test_clean(self) -> None:
-        """A healthy cluster's files are clean, and it is said what was looked at."""
+        """A healthy cluster passes, and the report summarises what was checked."""
         report = self.check()
         self.assertEqual(self.wrong(report), {})
         self.assertTrue(report.clean)
@@ -125,13 +127,12 @@ class HealthyTests(CheckCase):
         self.assertEqual(lines.splitlines()[-1], "clean")
 
     def test_no_notes(self) -> None:
-        """Of a healthy cluster a pending order alone is worth a note."""
+        """The only note about the healthy cluster is its pending order."""
         notes = [c.notes for c in self.check().chapters.values() if c.notes]
         self.assertEqual(len(notes), 1)
         self.assertIn("1 order pending", notes[0][0])
 
     def test_untouched(self) -> None:
-        """The folder is afterwards what it was before, to the byte."""
 
         def contents() -> dict[str, bytes]:
             return {
@@ -143,7 +144,6 @@ class HealthyTests(CheckCase):
         self.assertEqual(contents(), before)
 
     def test_log_not_copied_back(self) -> None:
-        """What stands in a write-ahead log alone is seen."""
         connection = sqlite.connect(self.data / "it0.db", isolation_level=None)
         self.addCleanup(connection.close)
         connection.execute("UPDATE items SET stock = stock + 1 WHERE item = 'A'")
@@ -151,7 +151,7 @@ class HealthyTests(CheckCase):
         self.assert_wrong("S4", "it0", "differ from what was applied", alone=False)
 
     def test_any_subset(self) -> None:
-        """Files that may be on other hosts are named, and not taken for wrong."""
+        """Files that may be on other hosts are listed, but are not errors."""
         apart = topology(hosts=len(list(names())))
         for missing in [
             ("s1r0",),
@@ -181,7 +181,7 @@ class HealthyTests(CheckCase):
             self.assertIn("lb: no majority of its files", report["S1"].notes[0])
 
     def test_lost_majority(self) -> None:
-        """One file is gone, and one is not the one that counts."""
+        """One missing file and one unadmitted file out of three is a lost majority."""
         (self.data / "s1r1.db").unlink()
         self.assertTrue(self.check().clean)
         with contextlib.closing(sqlite.connect(self.data / "s1r2.db")) as file, file:
@@ -189,7 +189,7 @@ class HealthyTests(CheckCase):
         self.assert_wrong("S1", "s1 has lost its majority", "s1r1, s1r2")
 
     def test_lost_inventory(self) -> None:
-        """One whose files are all gone or new is not taken for one that is forming."""
+        """A group whose files are all missing or new is reported as lost."""
         inventory = topology().inventory
         for name in inventory.names:
             (self.data / f"{name}.db").unlink()
@@ -203,7 +203,6 @@ class HealthyTests(CheckCase):
         self.assert_wrong("S1", "it has lost its majority")
 
     def test_empty_file(self) -> None:
-        """A file that its replica has not begun with is as good as missing."""
         (self.data / "s1r0.db").write_bytes(b"")
         report = self.check()
         self.assertEqual(self.wrong(report), {})
@@ -215,7 +214,7 @@ class HealthyTests(CheckCase):
         self.assertRaises(ToolError, self.check)
 
     def test_interrupted_checkout(self) -> None:
-        """An order that is pending, and taken, is no damage."""
+        """A pending order whose stock is already allocated is not an error."""
         shutil.rmtree(self.data)
         self.data.mkdir()
         cluster = ClusterFiles(self.data)
@@ -226,8 +225,9 @@ class HealthyTests(CheckCase):
         self.assertIn("2 orders pending", report["S8"].notes[0])
 
     def test_uncommitted_end(self) -> None:
-        """What the logs hold behind the commit index counts, when groups are compared:
-        a decision may be known to its leader alone."""
+        """Entries past the commit index count, since only the leader may know they
+        committed.
+        """
         shutil.rmtree(self.data)
         self.data.mkdir()
         cluster = ClusterFiles(self.data)
@@ -243,8 +243,7 @@ class HealthyTests(CheckCase):
         self.assertEqual(self.wrong(self.check()), {})
 
     def test_contradicted_end(self) -> None:
-        """What an ex-leader has alone at its log's end is no damage, and not taken
-        for what the group applied."""
+        """A former leader's uncommitted last entry is ignored."""
         shutil.rmtree(self.data)
         self.data.mkdir()
         cluster = ClusterFiles(self.data)
@@ -261,8 +260,7 @@ class HealthyTests(CheckCase):
         self.assertEqual(self.wrong(self.check()), {})
 
     def test_compacted(self) -> None:
-        """Logs that begin at different indexes match; one that cannot be brought to
-        the others' index is noted."""
+        """Logs may start at different indexes. A file that stays behind is noted."""
         shutil.rmtree(self.data)
         self.data.mkdir()
         cluster = ClusterFiles(self.data)
@@ -271,7 +269,7 @@ class HealthyTests(CheckCase):
         cluster.groups["s1"].compact(s1r0=5, s1r1=6, s1r2=20)
         cluster.close()
         self.assertEqual(self.wrong(self.check()), {})
-        # A replica without its log's end, and nobody else has what it lacks.
+        # One replica lacks the last entries, and the others have compacted them.
         shutil.rmtree(self.data)
         self.data.mkdir()
         cluster = ClusterFiles(self.data)
@@ -294,7 +292,7 @@ class CommandTests(CheckCase):
         return status, out.getvalue(), err.getvalue()
 
     def test_statuses(self) -> None:
-        """0 for a clean cluster, 1 for a broken one, 2 where there is none."""
+        """The exit status is 0 if clean, 1 on a violation, and 2 without files."""
         status, out, _ = self.tool()
         self.assertEqual((status, out.splitlines()[-1]), (0, "clean"))
         self.edit("it2", "UPDATE items SET stock = 1 WHERE item = 'A'")
@@ -306,7 +304,7 @@ class CommandTests(CheckCase):
         self.assertIn("has the cluster ever run here?", err)
 
     def test_held(self) -> None:
-        """A file that a process holds is refused in one line, and keeps its lock."""
+        """A file that a process has locked gives a one-line error and status 2."""
         lock = FileLock(self.data / "s2r1.db.lock")
         lock.acquire("pid 12 cluster demo replica s2r1")
         self.addCleanup(lock.release)
@@ -316,7 +314,7 @@ class CommandTests(CheckCase):
         self.assertEqual(err.count("\n"), 1)
 
     def test_released(self) -> None:
-        """A lock that nobody holds is no obstacle, and stays as it was."""
+        """A released lock file does not prevent the check and is not modified."""
         lock = FileLock(self.data / "s2r1.db.lock")
         lock.acquire("pid 12 cluster demo replica s2r1")
         lock.release()
@@ -324,13 +322,12 @@ class CommandTests(CheckCase):
         self.assertIn("pid 12", lock.path.read_text())
 
     def test_no_files(self) -> None:
-        """Without any file there is nothing to check."""
         shutil.rmtree(self.data)
         with self.assertRaises(ToolError):
             self.check()
 
     def test_many_findings(self) -> None:
-        """Of many findings some are shown, and the number of the others."""
+        """Only the first findings are shown, followed by the number of the rest."""
         report = Report()
         report["S3"].wrong.extend(f"finding {at}\n" for at in range(100))
         lines = list(report.lines())
@@ -342,7 +339,7 @@ class CommandTests(CheckCase):
 
 class DamageTests(CheckCase):
     def test_row_altered(self) -> None:
-        """One row of one replica: its digest gives it away, and only its."""
+        """A changed row is detected by that replica's digest."""
         self.edit("s1r1", "UPDATE carts SET version = version + 1")
         wrong = self.wrong(self.check())
         self.assertEqual(list(wrong), ["S4"])
@@ -352,12 +349,12 @@ class DamageTests(CheckCase):
         )
 
     def test_digest_altered_too(self) -> None:
-        """A replica whose digest agrees with its wrong tables differs from others."""
+        """A changed row without a digest is detected by comparing replicas."""
         self.edit("s1r1", "UPDATE carts SET version = 9", "DROP TABLE digest")
         self.assert_wrong("S4", "s1r0, s1r2 have", "s1r1 has")
 
     def test_no_majority(self) -> None:
-        """Where all three differ that is wrong, and said to be undecided."""
+        """If all three replicas differ, the report says that there is no majority."""
         for version, replica in enumerate(("s1r1", "s1r2"), 9):
             self.edit(
                 replica, f"UPDATE carts SET version = {version}", "DROP TABLE digest"
@@ -365,13 +362,13 @@ class DamageTests(CheckCase):
         self.assert_wrong("S4", "s1r0 has", "s1r1 has", "s1r2 has", "no majority")
 
     def test_no_majority_of_two(self) -> None:
-        """Two that differ are wrong without the third's file, too."""
+        """Two differing replicas are reported even if the third file is missing."""
         self.edit("s1r1", "UPDATE carts SET version = 9", "DROP TABLE digest")
         (self.data / "s1r2.db").unlink()
         self.assert_wrong("S4", "s1r0 has", "s1r1 has", "no majority", alone=False)
 
     def test_brought_to_one_index(self) -> None:
-        """Replicas that end at other indexes are compared at the last one."""
+        """Replicas at different indexes are compared at the highest one."""
         self.edit(
             "s2r2",
             "UPDATE accounts SET created_at = 1",
@@ -381,7 +378,7 @@ class DamageTests(CheckCase):
         self.assert_wrong("S4", "s2: at index", "s2r0, s2r1 have", "s2r2 has")
 
     def test_recorded_digest(self) -> None:
-        """Digests that were recorded on the way are compared too."""
+        """Digests recorded at earlier indexes are also compared."""
         self.edit(
             "lb0",
             f"UPDATE digests SET digest = '{'0' * 64}',"
@@ -390,7 +387,7 @@ class DamageTests(CheckCase):
         self.assert_wrong("S4", "lb: at index 1 lb0 has", "lb1, lb2 have")
 
     def test_recorded_digest_alike(self) -> None:
-        """Digests that begin alike are shown as far as they differ."""
+        """Digests with a common prefix are printed far enough to tell them apart."""
         told = self.row("lb1", "SELECT digest FROM digests WHERE idx = 1")[0]
         other = told[:-1] + ("0" if told[-1] != "0" else "1")
         self.edit(
@@ -401,7 +398,7 @@ class DamageTests(CheckCase):
         self.assert_wrong("S4", f"lb0 has {other}", f"lb1, lb2 have {told}")
 
     def test_digest_ahead(self) -> None:
-        """A digest recorded for what is not applied yet is wrong."""
+        """A digest recorded beyond the applied index is reported."""
         checksum = journal.checksum(99999, "0" * 64)
         self.edit(
             "lb0", f"INSERT INTO digests VALUES (99999, '{'0' * 64}', {checksum})"
@@ -409,7 +406,7 @@ class DamageTests(CheckCase):
         self.assert_wrong("S4", "lb0: a digest is recorded at index 99999")
 
     def test_page_flipped(self) -> None:
-        """Bytes of a page, whichever: what is wrong is named, and nothing crashes."""
+        """A corrupt byte anywhere in a page is reported without crashing the check."""
         path = self.data / "it1.db"
         self.edit("it1", "PRAGMA wal_checkpoint(TRUNCATE)")
         connection = sqlite.connect(path)
@@ -428,7 +425,7 @@ class DamageTests(CheckCase):
             self.assertIn("it1", wrong["S4"][0])
 
     def test_truncated(self) -> None:
-        """Half a file is named, and the others are checked without it."""
+        """A truncated file is reported."""
         path = self.data / "it1.db"
         path.write_bytes(path.read_bytes()[:8192])
         wrong = self.wrong(self.check())
@@ -437,33 +434,33 @@ class DamageTests(CheckCase):
         )
 
     def test_no_database(self) -> None:
-        """A file that is no database is named."""
+        """A file that is not a database is reported."""
         (self.data / "it1.db").write_bytes(b"no database at all" * 500)
         self.assert_wrong("files", "it1: the file cannot be read", "not a database")
 
     def test_another_replicas(self) -> None:
-        """A file of another replica is named."""
+        """A file that belongs to another replica is reported."""
         shutil.copyfile(self.data / "it0.db", self.data / "it1.db")
         self.assert_wrong("files", "it1.db belongs to replica it0")
 
     def test_log_altered(self) -> None:
-        """An altered command does not match its checksum."""
+        """An altered command fails its checksum."""
         self.edit("s1r2", "UPDATE log SET command = x'00' WHERE idx = 5")
         self.assert_wrong("S3", "s1r2: log entry 5 does not match", alone=False)
 
     def test_log_altered_with_checksum(self) -> None:
-        """An entry that is another one than the others' is found all the same."""
+        """An altered command with a valid checksum is found by comparing logs."""
         command = msgspec.json.encode([1, {"do": "close_session", "session": "x"}])
         self.put_entry("s1r2", 5, 1, command)
         self.assert_wrong("S3", "s1r2: entry 5 of term 1 differs", alone=False)
 
     def test_hole(self) -> None:
-        """A hole in a log is named with its ends."""
+        """A gap in a log is reported with its first and last index."""
         self.edit("s1r2", "DELETE FROM log WHERE idx IN (5, 6)")
         self.assert_wrong("S3", "s1r2: log entries 5 to 6 are missing")
 
     def test_another_term(self) -> None:
-        """Committed entries of different terms at one index cannot be."""
+        """Committed entries with different terms at one index are reported."""
         (command,) = self.row("s1r2", "SELECT command FROM log WHERE idx = 5")
         self.put_entry("s1r2", 5, 2, command)
         wrong = " ".join(self.wrong(self.check())["S3"])
@@ -472,7 +469,7 @@ class DamageTests(CheckCase):
         self.assertIn("but differ at index 5 before it", wrong)
 
     def test_cut_log(self) -> None:
-        """A log that lost its end is named; so is what a majority lost."""
+        """A truncated log is reported, as is an entry that a majority lost."""
         for name in ("s1r1", "s1r2"):
             self.edit(name, "DELETE FROM log WHERE idx > 20")
         wrong = self.wrong(self.check())
@@ -482,17 +479,17 @@ class DamageTests(CheckCase):
         self.assertIn("a majority lacks it: s1r1, s1r2", wrong["S1"][2])
 
     def test_term_behind(self) -> None:
-        """A replica that has forgotten its term may vote twice in one."""
+        """A term lower than the log's is reported, as it allows a double vote."""
         self.save_hard_state("lb2", HardState(0))
         self.assert_wrong("S2", "lb2: its term is 0, its log reaches term 1")
 
     def test_vote_for_a_stranger(self) -> None:
-        """A vote is for a member."""
+        """A vote for a replica outside the group is reported."""
         self.save_hard_state("lb2", HardState(1, "it0"))
         self.assert_wrong("S2", "lb2: it voted for it0")
 
     def test_own_tables(self) -> None:
-        """What a file says of itself is held against its checksums."""
+        """The storage layer's own tables are verified against their checksums."""
         for change, what in (
             ("UPDATE hard_state SET vote = 'lb1'", "the row of hard_state"),
             ("UPDATE log_base SET term = 7", "the row of log_base"),
@@ -504,13 +501,14 @@ class DamageTests(CheckCase):
             (self.data / "lb2.db").write_bytes(whole)
 
     def test_recorded_digest_damaged(self) -> None:
-        """A recorded digest that has changed by itself accuses nobody."""
+        """A corrupt recorded digest is reported only for its own replica."""
         self.edit("lb0", f"UPDATE digests SET digest = '{'0' * 64}' WHERE idx = 1")
         self.assert_wrong("S4", "lb0", "the digest at index 1 does not match its")
 
     def test_recorded_digest_damaged_behind(self) -> None:
-        """It is said in one line of a file whose log ends after what is applied, even
-        of the only one of its group, or of all that there are."""
+        """A corrupt recorded digest is reported once, even in a file with unapplied
+        entries.
+        """
         damage = (
             "UPDATE digests SET digest = replace(digest, 'a', 'b')"
             " WHERE idx = (SELECT min(idx) FROM digests)"
@@ -534,23 +532,23 @@ class DamageTests(CheckCase):
             )
 
     def test_definition(self) -> None:
-        """A table that is gone, or is another one, is named."""
+        """A missing or altered table is reported."""
         self.edit("lb2", "ALTER TABLE homes RENAME TO hones")
         self.assert_wrong("files", "lb2: the table homes is not defined as it was")
 
 
 class ShopTests(CheckCase):
-    """Groups that agree among themselves, and yet are wrong."""
+    """The replicas of each group agree, but the data is inconsistent."""
 
     def test_once(self) -> None:
-        """One key with two orders."""
+        """Two orders under one idempotency key are reported."""
         self.edit_group("s1", "UPDATE orders SET key = 'first-0' WHERE key = 'first-1'")
         self.assert_wrong(
             "S6", "the key 'first-0' of ann has ordered twice", alone=False
         )
 
     def test_key_of_nothing(self) -> None:
-        """A key that stands for an order that is not there."""
+        """An idempotency key that refers to a missing order is reported."""
         self.edit_group(
             "s1",
             "UPDATE remembered_keys SET order_index = 999 WHERE key = 'first-0'",
@@ -558,19 +556,19 @@ class ShopTests(CheckCase):
         self.assert_wrong("S6", "the key 'first-0' of ann stands for order 999")
 
     def test_stock(self) -> None:
-        """Stock that appeared from nowhere."""
+        """Stock that no change accounts for is reported."""
         self.edit_group("it", "UPDATE items SET stock = stock + 5 WHERE item = 'B'")
         self.assert_wrong(
             "S7", "item B: initial stock 100, changed by -30, now 63", "12 are sold"
         )
 
     def test_sold_unknown(self) -> None:
-        """What was sold was there."""
+        """A sold item that is missing from the inventory is reported."""
         self.edit_group("it", "DELETE FROM items WHERE item = 'A'")
         self.assert_wrong("S7", "item A: it is sold, but the inventory never had it")
 
     def test_order_without_taking(self) -> None:
-        """A placed order that the inventory knows nothing of."""
+        """A placed order without an allocation is reported."""
         where = (
             " WHERE group_id = 'id-of-s2' AND order_index = (SELECT MAX(order_index)"
             " FROM takings WHERE group_id = 'id-of-s2')"
@@ -583,7 +581,7 @@ class ShopTests(CheckCase):
         )
 
     def test_taking_without_order(self) -> None:
-        """A taking whose order is not in its shard."""
+        """An allocation without an order is reported."""
         self.edit_group(
             "s2",
             "DELETE FROM order_lines WHERE log_index ="
@@ -593,7 +591,7 @@ class ShopTests(CheckCase):
         self.assert_wrong("S8", "is taken, but s2 has no such order")
 
     def test_other_lines(self) -> None:
-        """An order with other lines, or another total, than what was taken for it."""
+        """An order whose lines or total differ from its allocation is reported."""
         self.edit_group(
             "s2",
             "UPDATE order_lines SET quantity = 3 WHERE item = 'A' AND log_index ="
@@ -607,14 +605,14 @@ class ShopTests(CheckCase):
         self.assertIn("was taken with another total, time, number", wrong["S8"][1])
 
     def test_frozen_for_nothing(self) -> None:
-        """A cart that is frozen for an order that is not pending."""
+        """A cart that is frozen for an order that is not pending is reported."""
         self.edit_group(
             "s1", "UPDATE carts SET pending = 'id-of-s1-7' WHERE username = 'ann'"
         )
         self.assert_wrong("S8", "the cart of ann is frozen for order id-of-s1-7")
 
     def test_unknown_shard(self) -> None:
-        """Takings of a shard that is none of this cluster's."""
+        """Allocations for a shard outside this cluster are reported."""
         self.edit_group(
             "it",
             "UPDATE takings SET group_id = 'x' WHERE group_id = 'id-of-s2'",
@@ -623,16 +621,16 @@ class ShopTests(CheckCase):
         self.assert_wrong("S8", "3 takings of a shard with the id x", alone=False)
 
     def test_two_homes(self) -> None:
-        """A username on two shards."""
+        """A username on two shards is reported."""
         self.edit_group("s2", "INSERT INTO accounts VALUES ('ann', 'hash', NULL, 1000)")
         self.assert_wrong("S9", "the username ann is on s1 and on s2", alone=False)
 
     def test_wrong_home(self) -> None:
-        """A username on another shard than the directory says."""
+        """A username on a different shard than the directory names is reported."""
         self.edit_group("lb", "UPDATE homes SET shard = 's2' WHERE username = 'ann'")
         self.assert_wrong("S9", "the username ann is on s1, but its home is s2")
 
     def test_no_home(self) -> None:
-        """A username that the directory does not know."""
+        """A username that is missing from the directory is reported."""
         self.edit_group("lb", "DELETE FROM homes WHERE username = 'ann'")
         self.assert_wrong("S9", "the username ann is on s1, but has no home in lb")

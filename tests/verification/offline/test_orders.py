@@ -1,4 +1,4 @@
-"""What has become of orders: whatever does not fit together in files is found."""
+"""Tests that ``cartnet check`` finds inconsistent orders, payments and events."""
 
 from __future__ import annotations
 
@@ -19,11 +19,10 @@ PAYMENT_SECONDS = 600
 
 
 class HandledFiles(ClusterFiles):
-    """Such a cluster, of a shop that has sold with everything there is.
+    """A cluster whose orders use numbers, shipping, tax and payments.
 
-    Ann has, after the three orders of before: one that is not paid, one that is paid
-    and shipped, one that was cancelled and whose payment is due, and one whose stock is
-    on its way back.
+    Ann has four more orders: one unpaid, one paid and shipped, one cancelled with a
+    refund due, and one cancelled but not yet restocked.
     """
 
     has_terms = False
@@ -78,7 +77,7 @@ class HandledFiles(ClusterFiles):
 
 
 class OrderFilesTests(CheckCase):
-    """Orders that are held, paid, shipped, cancelled and returned."""
+    """Each test corrupts the data of unpaid, paid, shipped or cancelled orders."""
 
     @override
     @classmethod
@@ -86,20 +85,20 @@ class OrderFilesTests(CheckCase):
         HandledFiles(data).close()
 
     def order(self, status: str) -> str:
-        """The SQL that finds the only order of Ann's with a status."""
+        """Return an SQL subquery that selects an order with the given status."""
         return f"(SELECT log_index FROM orders WHERE status = '{status}' LIMIT 1)"
 
     def test_clean(self) -> None:
-        """All of that is right, also while stock and events are under way."""
+        """The files are clean, even with a restock and a feed event outstanding."""
         self.assertEqual(self.wrong(self.check()), {})
 
     def test_returned_twice(self) -> None:
-        """Stock that went back for an order, and is sold all the same."""
+        """Stock that was restocked twice is reported."""
         self.edit_group("it", "UPDATE items SET stock = stock + 2 WHERE item = 'A'")
         self.assert_wrong("S7", "item A: initial stock 100", "are sold")
 
     def test_returned_for_nothing(self) -> None:
-        """Stock that went back for an order that is not cancelled."""
+        """A restock of an order that is not cancelled is reported."""
         index = self.row("s1r1", f"SELECT {self.order('unpaid')}")[0]
         self.edit_group("it", f"INSERT INTO returns VALUES ('id-of-s1', {index}, 1000)")
         self.assert_wrong(
@@ -109,12 +108,12 @@ class OrderFilesTests(CheckCase):
         )
 
     def test_returned_unknown(self) -> None:
-        """Stock that went back for an order that never had any."""
+        """A restock of an order that was never allocated is reported."""
         self.edit_group("it", "INSERT INTO returns VALUES ('id-of-s1', 999, 1000)")
         self.assert_wrong("S8", "id-of-s1-999 was taken back, but never", alone=False)
 
     def test_total(self) -> None:
-        """A total that does not contain what it costs to send."""
+        """A total that is not the sum of lines and shipping is reported."""
         self.edit_group("it", "UPDATE takings SET shipping = 30 WHERE shipping = 40")
         self.edit_group("s1", "UPDATE orders SET shipping = 30 WHERE shipping = 40")
         self.assert_wrong(
@@ -122,23 +121,23 @@ class OrderFilesTests(CheckCase):
         )
 
     def test_numbers(self) -> None:
-        """Two orders with one number."""
+        """Two orders with the same number are reported."""
         for group, table in (("it", "takings"), ("s1", "orders")):
             self.edit_group(group, f"UPDATE {table} SET number = 1 WHERE number = 2")
         self.assert_wrong("S8", "2 orders have the number 1")
 
     def test_other_terms(self) -> None:
-        """An order with another number than it was given."""
+        """An order whose number differs from its allocation's is reported."""
         self.edit_group("s1", "UPDATE orders SET number = 9 WHERE number = 2")
         self.assert_wrong("S8", "was taken with another total, time, number")
 
     def test_not_held(self) -> None:
-        """An order that is not paid, and holds nothing."""
+        """An unpaid order without a stock hold is reported."""
         self.edit_group("s1", "DELETE FROM holds WHERE ends_at > 0")
         self.assert_wrong("S8", "is not paid, but nothing holds its stock")
 
     def test_held_for_nothing(self) -> None:
-        """An order that was paid, and may expire all the same."""
+        """A paid order that still has a stock hold is reported."""
         self.edit_group(
             "s1",
             "INSERT INTO holds SELECT log_index, 2000 FROM orders"
@@ -147,7 +146,7 @@ class OrderFilesTests(CheckCase):
         self.assert_wrong("S8", "holds stock, though it is neither unpaid nor")
 
     def test_paid_too_little(self) -> None:
-        """A payment of another amount."""
+        """A payment that differs from the order's total is reported."""
         self.edit_group(
             "s1",
             "UPDATE payments SET amount = 1 WHERE due = 0",
@@ -155,22 +154,24 @@ class OrderFilesTests(CheckCase):
         self.assert_wrong("S8", "was paid, but not its total")
 
     def test_payment_due(self) -> None:
-        """What was paid for a cancelled order is due until it was paid back."""
+        """A paid and cancelled order that is neither refunded nor due a refund is
+        reported.
+        """
         self.edit_group("s1", "UPDATE payments SET due = 0")
         self.assert_wrong("S8", "is cancelled and was paid, but nobody has to pay it")
 
     def test_payment_due_for_nothing(self) -> None:
-        """Nothing is due for an order that stands."""
+        """A refund due for an order that is not cancelled is reported."""
         self.edit_group("s1", "UPDATE payments SET due = 1")
         self.assert_wrong("S8", "to be paid back, though it is not cancelled")
 
     def test_status(self) -> None:
-        """An order that is not what its last event has made of it."""
+        """An order that differs from its last event is reported."""
         self.edit_group("s1", "UPDATE orders SET tracking = 'T2' WHERE tracking = 'T1'")
         self.assert_wrong("S8", "is not as its last event says")
 
     def test_event_gone(self) -> None:
-        """An event that is not there."""
+        """A missing event is reported."""
         self.edit_group("s1", "DELETE FROM order_events WHERE what = 'shipped'")
         self.assert_wrong(
             "S8", "of its orders from 1 to 8, but 7 are there", alone=False
@@ -178,24 +179,24 @@ class OrderFilesTests(CheckCase):
         self.assert_wrong("S8", "has other changes than its events say", alone=False)
 
     def test_event_of_nothing(self) -> None:
-        """An event of an order that is not there."""
+        """An event of a missing order is reported."""
         self.edit_group(
             "s1", "UPDATE order_events SET order_index = 999 WHERE what = 'unpaid'"
         )
         self.assert_wrong("S8", "order 999 of s1 has events, but is not there")
 
     def test_place_twice(self) -> None:
-        """An event that the feed tells of twice."""
+        """An event that appears twice in the feed is reported."""
         self.edit_group("it", "INSERT INTO places VALUES (9, 'id-of-s1', 8, 1)")
         self.assert_wrong("S8", "the feed goes on at place 9 with event 8 of id-of-s1")
 
     def test_place_gone(self) -> None:
-        """Events that the feed leaves out."""
+        """Events that are missing from the feed are reported."""
         self.edit_group("it", "DELETE FROM places")
         self.assert_wrong("S8", "8 events of id-of-s1 should have a place in the feed")
 
     def test_event_from_nowhere(self) -> None:
-        """The feed tells of more than has happened."""
+        """A feed with more events than the shard has is reported."""
         self.edit_group(
             "it",
             "INSERT INTO places VALUES (13, 'id-of-s1', 13, 5)",

@@ -1,4 +1,4 @@
-"""One who calls, again and again."""
+"""Tests for the base workload client."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
 class CallerTests(SynchronousTestCase):
-    """What a customer writes down of a call that was sent more than once."""
+    """Tests how the client records and checks calls that are sent more than once."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup()
@@ -29,12 +29,12 @@ class CallerTests(SynchronousTestCase):
         self.caller.patience = 0.0
 
     def answer(self, *answers: dict[str, Any]) -> None:
-        """One after the other, then always the last."""
+        """Make the server return these responses in order, then repeat the last one."""
         left = iter(answers)
         self.group.members[0].answer = lambda request: next(left, answers[-1])
 
     def done(self, *answers: dict[str, Any]) -> Operation:
-        """A call that got these answers."""
+        """Run an ``add_to_cart`` operation that gets these responses."""
         self.answer(*answers)
         args = {"item": "A", "quantity": 2}
         adding = self.history.begin("ada", "add_to_cart", args, "k1", "ada")
@@ -49,8 +49,7 @@ class CallerTests(SynchronousTestCase):
         return adding.ending
 
     def test_sent_also(self) -> None:
-        """What was sent besides, and not listened to, may have been done, whatever is
-        said of the other sending."""
+        """With a duplicate in flight, a failed attempt leaves the outcome unknown."""
         answers = iter([ok(version=1)])
 
         def answer(request: dict[str, Any]) -> dict[str, Any]:
@@ -61,8 +60,9 @@ class CallerTests(SynchronousTestCase):
         self.assertEqual(self.add(also=False), "nothing")
 
     def test_log_out(self) -> None:
-        """All sessions that a caller was given are ended, whichever it used last, and
-        though one has ended before."""
+        """Logging out closes every session of the client, even if one is already
+        closed.
+        """
         ended: list[str] = []
 
         def answer(request: dict[str, Any]) -> dict[str, Any]:
@@ -81,8 +81,7 @@ class CallerTests(SynchronousTestCase):
         self.assertIsNone(self.caller.session)
 
     def test_repeated(self) -> None:
-        """A repeated call may show another cart, but ends as it did, under its key and
-        with its arguments; that it has an effect is not expected."""
+        """A repeated call may return a newer cart, but must have the same outcome."""
         adding = self.done(ok(version=1))
         self.answer(ok(version=2))
         again = self.group.run(self.caller.ask_again(adding))
@@ -94,7 +93,7 @@ class CallerTests(SynchronousTestCase):
             self.group.run(self.caller.ask_again(adding))
 
     def test_repeated_refusal(self) -> None:
-        """It is refused for the same reason, to the last detail."""
+        """A repeated rejection must have the same code and details."""
         refused = self.done(error("out_of_stock", shortages=[1]))
         self.answer(error("out_of_stock", shortages=[1]))
         self.group.run(self.caller.ask_again(refused))
@@ -103,7 +102,7 @@ class CallerTests(SynchronousTestCase):
             self.group.run(self.caller.ask_again(refused))
 
     def test_used_otherwise(self) -> None:
-        """A key that is used with other arguments has to be refused."""
+        """Reusing a key with different arguments must fail with ``conflict``."""
         adding = self.done(ok(version=1))
         self.answer(error("conflict"))
         self.group.run(self.caller.ask_otherwise(adding))
@@ -117,8 +116,7 @@ class CallerTests(SynchronousTestCase):
                 self.group.run(self.caller.ask_otherwise(adding))
 
     def test_used_otherwise_for_another_item(self) -> None:
-        """Where only the item can be another one, all else stays: what is asked for is
-        sound, and refused for the key's sake alone."""
+        """Changing only the item keeps the call valid, so only the key can conflict."""
         args = {"item": "A", "price": 100}
         changing = self.history.begin("ada", "change_item", args, "k1", "ada")
         self.answer(ok(revision=2))
@@ -129,8 +127,9 @@ class CallerTests(SynchronousTestCase):
         self.assertEqual(self.history.operations[-1].args, {"item": "B", "price": 100})
 
     def test_end(self) -> None:
-        """A session has ended once the shop says so, also of an earlier sending; and is
-        accepted no more."""
+        """A session counts as closed once the shop confirms it, and must then be
+        rejected.
+        """
         for session, answer in (("s1.a", ok()), ("s1.b", error("unauthenticated"))):
             self.answer(answer)
             self.group.run(self.caller.end("ada", session))

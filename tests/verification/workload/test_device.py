@@ -1,4 +1,4 @@
-"""A shopper's device."""
+"""Tests for the simulated shopper's device."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ from tests.replication.replica.listening import seams
 
 
 class FakeGroup:
-    """Shows one cart, and takes no order.
+    """A group that always returns the same cart and rejects every checkout.
 
-    :ivar takes: what the cart says that checkouts take.
-    :ivar asked: the arguments of all checkouts.
+    :ivar takes: the optional checkout arguments that the cart advertises.
+    :ivar checkouts: the arguments of each checkout received.
     """
 
     def __init__(self, *takes: str) -> None:
@@ -40,7 +40,7 @@ class FakeGroup:
 
 
 class DeviceTests(SynchronousTestCase):
-    """Which new arguments it uses."""
+    """Tests which optional checkout arguments a device sends."""
 
     def setUp(self) -> None:
         self.balancers, self.shard = FakeGroup(), FakeGroup("version")
@@ -52,7 +52,7 @@ class DeviceTests(SynchronousTestCase):
         self.device.session = "s1.secret"
 
     def shop(self) -> list[dict[str, Any]]:
-        """Return what the balancers were asked for."""
+        """Shop for a while, and return the checkouts that the balancers received."""
         for _ in range(50):
             for step in (self.device._read("get_cart", {}), self.device._check_out()):
                 self.successResultOf(Deferred.fromCoroutine(step))
@@ -60,8 +60,9 @@ class DeviceTests(SynchronousTestCase):
         return asked
 
     def test_offered(self) -> None:
-        """A shard offers what it takes itself; a balancer may be of an older release,
-        and is asked for no more than balancers offer."""
+        """A balancer may be older than the shard, so the shard's capabilities do not
+        count.
+        """
         self.assertFalse(any("version" in args for args in self.shop()))
         self.balancers.takes = ("version",)
         self.assertTrue(any(args.get("version") == 7 for args in self.shop()))

@@ -1,4 +1,4 @@
-"""The search for an order of what happened, on a register that is written and read."""
+"""Tests for the linearizability checker, using a read/write register."""
 
 from __future__ import annotations
 
@@ -24,25 +24,27 @@ def read(value: int, invoked: int, returned: int, **more: Any) -> Timed:
 
 
 class SearchTests(SynchronousTestCase):
-    """Histories of a register that is 0 at first."""
+    """Each test checks histories of a register whose initial value is 0."""
 
     def found(self, *operations: Timed) -> bool | None:
         return Search(operations, 0).run()
 
     def test_one_after_the_other(self) -> None:
-        """A read after a write sees it, and nothing older."""
+        """A read that follows a write must return that write's value."""
         self.assertTrue(self.found(write(1, 1, 2), read(1, 3, 4)))
         self.assertFalse(self.found(write(1, 1, 2), read(0, 3, 4)))
 
     def test_at_once(self) -> None:
-        """Those that overlap may be in either order, but in one."""
+        """Concurrent writes may take effect in either order, but reads must agree."""
         first, second = write(1, 1, 5), write(2, 2, 6)
         self.assertTrue(self.found(first, second, read(1, 7, 8)))
         self.assertTrue(self.found(first, second, read(2, 7, 8)))
         self.assertFalse(self.found(first, second, read(1, 7, 8), read(2, 9, 10)))
 
     def test_unknown_outcome(self) -> None:
-        """What may have been done takes effect late, or never, but only once."""
+        """A write with an unknown outcome takes effect once after its invocation, or
+        never.
+        """
         unknown = write(1, 1, None)
         self.assertTrue(self.found(unknown, read(0, 2, 3)))
         self.assertTrue(self.found(unknown, read(0, 2, 3), read(1, 4, 5)))
@@ -51,14 +53,13 @@ class SearchTests(SynchronousTestCase):
         self.assertFalse(self.found(late, read(1, 4, 5)))
 
     def test_in_sequence(self) -> None:
-        """A step that must follow another does, wherever its times would allow it."""
+        """A step's ``after`` constraint overrides what its times allow."""
         operations = write(1, 1, 4), read(0, 2, 3)
         self.assertTrue(self.found(*operations))
         follows = read(0, 2, 3, after=0)
         self.assertFalse(self.found(operations[0], follows))
 
     def test_it_says_where(self) -> None:
-        """A search in vain names what could not follow."""
         search = Search((write(1, 1, 2), read(0, 3, 4)), 0)
 
         self.assertFalse(search.run())
@@ -73,7 +74,6 @@ class SearchTests(SynchronousTestCase):
         st.randoms(use_true_random=False),
     )
     def test_as_brute_force(self, drawn: list[Any], random: Any) -> None:
-        """It finds an order exactly where trying all of them does."""
         operations = []
         moments = list(range(2 * len(drawn)))
         random.shuffle(moments)

@@ -1,4 +1,4 @@
-"""What customers may see, and what they must not (S5)."""
+"""Tests for the sequential models of carts, usernames and the inventory (S5)."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ LINE = {"item": "A", "name": "A", "quantity": 2, "price": 100}
 
 
 class ModelTests(SynchronousTestCase):
-    """Histories of one customer, one operation after the other."""
+    """Each test checks a history of sequential operations."""
 
     def setUp(self) -> None:
         self.history = History()
         self.keys = 0
 
     def did(self, user: str, call: str, came: Any = None, **args: Any) -> None:
-        """An operation that has come to this: an answer, a refusal, or unknown."""
+        """Add an operation that ends with a response, an error, or None for unknown."""
         self.keys += 1
         operation = self.history.begin(user, call, args, f"k{self.keys}")
         if isinstance(came, Refused):
@@ -33,7 +33,7 @@ class ModelTests(SynchronousTestCase):
             self.history.end(operation, "ok")
 
     def again(self, user: str, call: str, came: Any, **args: Any) -> None:
-        """Such an operation whose key was used up before."""
+        """Add an operation that repeats an earlier one's idempotency key."""
         self.did(user, call, came, **args)
         self.history.operations[-1].again = True
 
@@ -63,7 +63,9 @@ class ModelTests(SynchronousTestCase):
         self.did("ada", "add_to_cart", self.cart(1, ("A", 2)), item="A", quantity=2)
 
     def test_cart(self) -> None:
-        """Adds accumulate, a checkout takes all, and the versions count."""
+        """Adds accumulate, a checkout empties the cart, and each change bumps the
+        version.
+        """
         self.fill()
         self.did("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=3)
         self.did("ada", "set_quantity", self.cart(3, ("A", 2)), item="A", quantity=2)
@@ -75,14 +77,14 @@ class ModelTests(SynchronousTestCase):
         self.check()
 
     def test_lost_add(self) -> None:
-        """What was acknowledged is in the cart (K1)."""
+        """An acknowledged add must appear in the cart (K1)."""
         self.fill()
         self.did("ada", "get_cart", self.cart(0))
 
         self.assert_incorrect("the cart of ada")
 
     def test_unknown_add(self) -> None:
-        """What may have been done may be seen, from any time on, but not twice."""
+        """An add with an unknown outcome may appear later, but only once."""
         self.did("ada", "add_to_cart", None, item="A", quantity=2)
         self.did("ada", "get_cart", self.cart(0))
         self.did("ada", "get_cart", self.cart(1, ("A", 2)))
@@ -92,7 +94,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the cart of ada")
 
     def test_repeated_add(self) -> None:
-        """A repeated call does nothing, and shows the cart as it is by then."""
+        """A repeated add changes nothing and returns the current cart."""
         self.fill()
         self.did("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=3)
         self.again("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=2)
@@ -102,7 +104,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the cart of ada")
 
     def test_repeated_change(self) -> None:
-        """Likewise a repeated change of the operator's, and the inventory."""
+        """A repeated stock change does nothing and returns the current inventory."""
         args = {"item": "A", "quantity_change": 5}
         self.did("operator", "update_inventory", self.stock(105), **args)
         self.again("operator", "update_inventory", self.stock(105), **args)
@@ -112,7 +114,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the inventory")
 
     def test_line_in_order_and_cart(self) -> None:
-        """An ordered line has left the cart (K5)."""
+        """An ordered line must leave the cart (K5)."""
         self.fill()
         self.did("ada", "checkout", {"id": "1", "lines": [LINE]})
         self.did("ada", "get_cart", self.cart(1, ("A", 2)))
@@ -120,7 +122,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the cart of ada")
 
     def test_oversold(self) -> None:
-        """Nobody orders what is not there (I1)."""
+        """Orders cannot exceed the stock (I1)."""
         many = {**LINE, "quantity": 60}
         for user in ("ada", "bob"):
             added = self.cart(1, ("A", 60))
@@ -130,7 +132,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the inventory")
 
     def test_stale_read(self) -> None:
-        """A read reflects what was acknowledged before it (R12)."""
+        """A read must reflect every previously acknowledged write (R12)."""
         self.fill()
         self.did("ada", "checkout", {"id": "1", "lines": [LINE]})
         self.did("", "get_inventory", self.stock(100))
@@ -138,7 +140,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the inventory")
 
     def test_wrong_price(self) -> None:
-        """An order's prices are those of its instant."""
+        """An order must use the prices at the time of its checkout."""
         args = {"item": "A", "name": "A", "price": 7, "stock": 50}
         self.did("operator", "put_item", self.stock(50, price=7), **args)
         self.fill()
@@ -147,7 +149,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the inventory")
 
     def test_shortage(self) -> None:
-        """A refusal for lack of stock is told the truth."""
+        """An ``out_of_stock`` error must report the real stock."""
         short = [{"item": "A", "wanted": 200, "stock": 100}]
         self.did("ada", "checkout", Refused("out_of_stock", "", {"shortages": short}))
         self.check()
@@ -157,7 +159,7 @@ class ModelTests(SynchronousTestCase):
         self.assert_incorrect("the inventory")
 
     def test_username(self) -> None:
-        """A name is given once (D1), to who knows its password from then on."""
+        """A username is created once (D1), and then only its password logs in."""
         mine, theirs = ({"username": "x", "password": each} for each in ("m", "t"))
         self.did("x", "login", Refused("unauthenticated", ""), **mine)
         self.did("x", "create_account", {}, **mine)

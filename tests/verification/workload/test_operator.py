@@ -1,4 +1,4 @@
-"""The operator, whose account others may use as well."""
+"""Tests for the workload's operator, whose account other clients may share."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
 class OperatorTests(SynchronousTestCase):
-    """What becomes of a change whose outcome the operator does not know."""
+    """Tests whether a change with an unknown outcome is retried."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup()
@@ -26,7 +26,7 @@ class OperatorTests(SynchronousTestCase):
         self.addCleanup(self.client.stop)
 
     def ending(self, share: Share) -> str:
-        """Of a change that takes too long once, and is asked for again in the end."""
+        """Return the final outcome of a change whose first attempt times out."""
         seams = self.group.world.host("client").seams
         history = History()
         demand = Demand(1, 1.0, 100, "secret", 1.0, share)
@@ -46,10 +46,11 @@ class OperatorTests(SynchronousTestCase):
         return change.ending
 
     def test_alone(self) -> None:
-        """Who is alone knows how many keys have been used since, and asks again."""
+        """An operator alone in the shop knows that its key is still stored."""
         self.assertEqual(self.ending(Share()), "ok")
 
     def test_among_others(self) -> None:
-        """Where others are the operator as well their keys may have displaced its own:
-        asking again could do it again."""
+        """Other clients' keys may have evicted this one, so a retry could apply it
+        twice.
+        """
         self.assertEqual(self.ending(Share.corner("check-", "")), "unknown")

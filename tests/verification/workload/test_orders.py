@@ -1,4 +1,4 @@
-"""Totals, and lists of orders."""
+"""Tests for the checks on order totals and order lists."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ PENDING = order(3, status="pending", total=None)
 
 
 class OrdersTests(SynchronousTestCase):
-    """What one user's lists may show; each thing is done after the other."""
+    """Each test checks one user's sequential checkouts and order lists."""
 
     def setUp(self) -> None:
         self.history = History()
@@ -41,8 +41,7 @@ class OrdersTests(SynchronousTestCase):
         self.assertRaisesRegex(Incorrect, what, self.check)
 
     def test_right(self) -> None:
-        """Newest first, with one that is pending, and may be refused; an old list may
-        lack what is new."""
+        """A pending order may disappear, and a stale list may lack recent orders."""
         self.listed(PENDING, order(2), order(1))
         self.listed(order(2), order(1))
         self.listed(order(1), stale=True)
@@ -50,38 +49,38 @@ class OrdersTests(SynchronousTestCase):
         self.check()
 
     def test_lost(self) -> None:
-        """An order that was acknowledged is in every list that is asked for later."""
+        """An acknowledged order must appear in every later list."""
         self.listed(order(1))
 
         self.assert_incorrect("lacks .*s-2")
 
     def test_not_listed_again(self) -> None:
-        """What one list has shown is in the next, though nobody was told of it."""
+        """An order in one list must be in the next, even if unacknowledged."""
         self.listed(order(3), order(2), order(1))
         self.listed(order(2), order(1))
 
         self.assert_incorrect("lacks .*s-3")
 
     def test_oldest_first(self) -> None:
-        """An order stands above those that were placed before it was asked for."""
+        """A list must have the newest order first."""
         self.listed(order(1), order(2), stale=True)
 
         self.assert_incorrect("begins with the newest")
 
     def test_twice(self) -> None:
-        """An order is in a list once."""
+        """A list must not contain an order twice."""
         self.listed(order(2), order(2), order(1))
 
         self.assert_incorrect("each order once")
 
     def test_changed(self) -> None:
-        """What is placed stays as it is, in old lists too."""
+        """A placed order must not change, even in a stale list."""
         self.listed(order(1, total=7), stale=True)
 
         self.assert_incorrect("never changes")
 
     def test_total(self) -> None:
-        """What came of a checkout has the total that it named, if it named one (O3)."""
+        """An order's total must equal ``expected_total``, if that was given (O3)."""
         checkout = self.history.begin("ann", "checkout", {"expected_total": 5}, None)
         orders.check_total(self.history.operations[0], 6, Tally())
         orders.check_total(checkout, 5, Tally())

@@ -1,4 +1,4 @@
-"""Pages that follow carts."""
+"""Tests for the workload's cart subscription."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from cartnet.verification.workload.page import Page
 
 
 class FakeGroup:
-    """Speaks as a shard's feed of one cart."""
+    """A shard that sends scripted events of one cart."""
 
     def watch(self, call: str, resume: Any, on_event: Any, *, session: str) -> None:
         assert (call, session) == ("watch_cart", "s1.secret")
@@ -25,7 +25,7 @@ class FakeGroup:
 
 
 class PageTests(SynchronousTestCase):
-    """What is shown is noted, and compared with what others saw."""
+    """Tests that cart events are recorded and compared with other reads."""
 
     def setUp(self) -> None:
         self.history, self.tally = History(), Tally()
@@ -44,7 +44,7 @@ class PageTests(SynchronousTestCase):
         self.history.end(operation, "ok")
 
     def test_shown(self) -> None:
-        """The last cart is what the page shows; an empty event changes nothing."""
+        """The page keeps the last cart received, and ignores a keep-alive event."""
         self.show(1, 2)
         self.show(2, 5)
         self.shard.say({})
@@ -55,7 +55,7 @@ class PageTests(SynchronousTestCase):
         self.assertEqual(self.page.seen, (2, [("A", 5)]))
 
     def test_another_cart(self) -> None:
-        """A cart that was otherwise at that version is found."""
+        """An event that differs from a read of the same version is a violation."""
         self.show(1, 2)
         self.read(1, 3)
 

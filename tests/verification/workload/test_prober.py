@@ -1,4 +1,4 @@
-"""One who wants to know whether every group takes writes."""
+"""Tests for the prober, which checks that every group accepts writes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
 class ProberTests(SynchronousTestCase):
-    """When the inventory has taken a write."""
+    """Tests which responses prove that the inventory has accepted a write."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup()
@@ -28,7 +28,7 @@ class ProberTests(SynchronousTestCase):
         self.asked: list[str] = []
 
     def unproven(self, changed: dict[str, Any]) -> tuple[str, ...]:
-        """By an operator who was not in, and whose change is answered so."""
+        """Return the unproven groups if the stock change returns ``changed``."""
 
         def answer(request: dict[str, Any]) -> dict[str, Any]:
             self.asked.append(request["call"])
@@ -51,8 +51,7 @@ class ProberTests(SynchronousTestCase):
         return prober.unproven
 
     def test_proven(self) -> None:
-        """Once a change is made, or the log has refused it; the operator is logged in
-        for it."""
+        """Success or a state machine error proves a write. A login comes first."""
         for changed in (
             ok(revision=1, items=[]),
             error("conflict"),
@@ -64,6 +63,6 @@ class ProberTests(SynchronousTestCase):
         )
 
     def test_refused(self) -> None:
-        """Whatever else it is refused for shows no write."""
+        """Any other error does not prove a write."""
         for code in ("forbidden", "unauthenticated", "bad_request"):
             self.assertEqual(self.unproven(error(code)), ("it",))

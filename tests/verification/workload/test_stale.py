@@ -1,4 +1,4 @@
-"""Reads that may be old."""
+"""Tests for the checks on stale reads."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def shown(revision: int, stock: int, *, is_stale: bool = False) -> dict[str, Any
 
 
 class StaleTests(SynchronousTestCase):
-    """What they may show."""
+    """Each test checks a sequence of stale and linearizable inventory reads."""
 
     def setUp(self) -> None:
         self.history = History()
@@ -36,7 +36,7 @@ class StaleTests(SynchronousTestCase):
         return tally
 
     def test_old(self) -> None:
-        """What was so once may be shown later, and is counted."""
+        """A stale read may return an earlier revision, and this is counted."""
         self.read(shown(1, 10))
         self.read(shown(2, 9))
         self.read(shown(1, 10, is_stale=True))
@@ -45,21 +45,21 @@ class StaleTests(SynchronousTestCase):
         self.assertEqual(self.check().reached["a stale read was behind"], 1)
 
     def test_never_so(self) -> None:
-        """Another content of a revision is found."""
+        """A stale read that differs from a read of the same revision is a violation."""
         self.read(shown(1, 10))
         self.read(shown(1, 11, is_stale=True))
 
         self.assertRaisesRegex(Incorrect, "once was so", self.check)
 
     def test_gone_again(self) -> None:
-        """What was shown although nobody had agreed on it is found."""
+        """A stale read of a revision that later reads do not reach is a violation."""
         self.read(shown(5, 7, is_stale=True))
         self.read(shown(4, 8))
 
         self.assertRaisesRegex(Incorrect, "there for all later ones", self.check)
 
     def test_unmarked(self) -> None:
-        """An answer without a majority that does not say so is found."""
+        """A stale response without the ``stale`` flag is a violation."""
         operation = self.read(shown(1, 10))
         operation.stale = True
 

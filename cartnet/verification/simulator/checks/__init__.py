@@ -1,27 +1,28 @@
-"""What must hold of a simulated cluster; checks are named after what they check.
+"""Invariants and reference models for a simulated cluster.
 
-Names begin with the numbers of the guarantees (S) and invariants that they are of.
-Each stands outside the product and remembers the one true history.
+A check's name starts with the ids of the guarantees (such as S1) and invariants (such
+as R4) that it covers. The checkers observe replicas from outside and keep their own
+record of what was committed.
 
 Read in this order::
 
-    consensus.py        R1 R2 R4 R8, S1: the replicas' Rafts, after each of their steps
-    members.py          R9: the rosters in their logs, and whom they take for voters
-    files.py            R3 R5 R7: their files, after each transaction
-    votes.py            R7: what replicas say, against what their disks have
-    requests.py         R12 S10: what replicas' calls ask of the log, and are told
-    truth.py            what was committed, and the digests seen at each index
-    log_model.py        what the books of all groups have in common: the log's time
-    directory_model.py  the directory's log, kept in books of our own
-    inventory_model.py  the inventory's, likewise
-    shard_model.py      a shard's, likewise
-    order_model.py      and what becomes of its orders
-    replay.py           R10: full replays of the logs through the product's machines
-    tables.py           S1 S6 S7 S9, D I K O: their tables, against the books
-    resources.py        what replicas hold once all is quiet
-    order_history.py    what has become of orders: in both groups, and in the feed
-    moments.py          when the inventory's entries took effect, for customers
-    operations.py       what customers were told, against the logs
-    convergence.py      what is not yet as it will be for good
-    verdict.py          all that is looked at once all is quiet
+    consensus.py        Raft state after each step (R1, R2, R4, R8, S1)
+    members.py          cluster configurations and voters (R9)
+    files.py            each replica's file after each transaction (R3, R5, R7)
+    votes.py            votes on the network against votes on disk (R7)
+    requests.py         linearizable reads and rejected proposals (R12, S10)
+    committed_log.py    the committed entries, and the digest at each index
+    log_model.py        the base class of the reference models
+    directory_model.py  the reference model of the directory
+    inventory_model.py  the reference model of the inventory
+    shard_model.py      the reference model of a shard
+    order_model.py      the reference model of a shard's orders
+    replay.py           a full replay of a log through the real state machine (R10)
+    tables.py           tables against the models (S1, S6, S7, S9, D, I, K, O)
+    resources.py        leaked timers and connections
+    order_history.py    orders across shards, inventory and order feed
+    effect_times.py     when inventory entries took effect, relative to calls
+    operations.py       customers' responses against the logs
+    convergence.py      work that is still outstanding after healing
+    cluster_checks.py   connects all of these checks to a cluster
 """

@@ -1,4 +1,4 @@
-"""The replicas' Rafts, after each of their steps."""
+"""Checks Raft's invariants after every step of every replica."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Consensus:
-    """Looks at one group's Rafts."""
+    """Checks the Raft state of one group's replicas."""
 
     def __init__(self, truth: Truth, files: Files, tally: Tally) -> None:
         self._truth = truth
@@ -25,15 +25,15 @@ class Consensus:
         self._tally = tally
         self._members = Members(truth, tally)
         self._leaders: dict[int, str] = {}
-        # By index, the term of whoever first showed the entry committed: that in which
-        # it was, or a later one.
+        # For each index, the term of the first replica seen to have committed it. The
+        # entry was committed in that term or an earlier one.
         self._committed_in: dict[int, int] = {}
         self._seen: dict[str, _Seen] = {}
 
     def stepped(self, name: str, raft: Raft) -> None:
-        """A replica has done something.
+        """Check a replica's Raft state after one of its steps.
 
-        :raises Incorrect: it must not have.
+        :raises GuaranteeViolation: an invariant does not hold.
         """
         seen = self._seen.get(name)
         if seen is None or seen.raft is not raft:
@@ -45,14 +45,15 @@ class Consensus:
         self._members.check_voters(name, raft, seen.roster)
         if raft.leads:
             self._check_leader(name, raft, seen)
-            # Of another release it is another class.
+            # No isinstance() here: an old release has its own Leader class.
             self._check_followers(name, raft, cast("Leader", raft.role))
         changed = (
             raft.commit_index != seen.commit_index or raft.applied_index != seen.applied
         )
         if changed:
             self._check_progress(name, raft, seen)
-        # Whatever has changed: a log may be cut while both indexes stay.
+        # Check on every step: the log can be truncated while both indexes stay the
+        # same.
         self._tally.require(
             "R8 applied <= commit <= last",
             raft.applied_index <= raft.commit_index <= raft.log.last_index,
@@ -106,7 +107,8 @@ class Consensus:
         for index in range(first, raft.commit_index + 1):
             entries = raft.log.slice(index, 1, 0)
             if entries is None:
-                continue  # Older than its memory: others have shown it.
+                # No longer in memory. Other replicas have reported this entry.
+                continue
             (entry,) = entries
             command = bytes(entry.command)
             if self._truth.commit(name, index, entry.term, command):
@@ -118,9 +120,10 @@ class Consensus:
     def _check_durable(
         self, name: str, index: int, term: int, *rosters: Roster
     ) -> None:
-        """A majority's disks have what is committed, at the moment it first is (S1).
+        """Check that a majority has an entry on disk when it is first committed (S1).
 
-        :param rosters: the last of its log, before and after the step.
+        :param configurations: the replica's latest configuration before and after the
+            step.
         """
         having = [
             member
@@ -140,12 +143,12 @@ class Consensus:
         )
 
     def _counts(self, member: str) -> bool:
-        """Whether its file is the one that the group was founded with, or let in."""
+        """Return whether a member's file was admitted, at bootstrap or later."""
         counted = self._files.counted(member)
         return counted is not None and self._files.has_file(member, counted)
 
     def _check_followers(self, name: str, raft: Raft, role: Leader) -> None:
-        """What a follower has acknowledged stays in its log while the term lasts."""
+        """Check that followers keep acknowledged entries for the rest of the term."""
         for member in raft.others:
             match_index = role.progress[member].match_index
             follower = self._seen.get(member)
@@ -185,7 +188,7 @@ class Consensus:
             raft.term,
         )
         if seen.led_term == raft.term:
-            # Whatever it takes back or replaces, its last entry is among that.
+            # Any truncation or overwrite would include the last entry.
             self._tally.require(
                 "R2 a leader never takes back",
                 seen.last is None or _has(raft, seen.last),
@@ -199,7 +202,7 @@ class Consensus:
         self._tally.reached["elections won"] += 1
         self._truth.led_term = max(self._truth.led_term, raft.term)
         for index, (term, _) in self._truth.committed.items():
-            # One who slept may win an old term once a later one's leader has committed.
+            # A paused replica may win an old term after a later leader has committed.
             if index <= raft.log.base_index or self._committed_in[index] >= raft.term:
                 continue
             self._tally.require(
@@ -233,11 +236,11 @@ def _are_majority(names: list[str], roster: Roster) -> bool:
 
 
 _Last = tuple[int, int, bytes]
-"""Index, term and command of a log's last entry."""
+"""The index, term and command of a log's last entry."""
 
 
 def _last(raft: Raft) -> _Last | None:
-    """None where it was compacted away."""
+    """Return the log's last entry, or None if it is no longer in memory."""
     last_index = raft.log.last_index
     if last_index == raft.log.base_index:
         return None
@@ -249,10 +252,11 @@ def _last(raft: Raft) -> _Last | None:
 
 
 def _has(raft: Raft, last: _Last) -> bool:
-    """Whether that entry is in the log still, as far as this remembers it."""
+    """Return whether the log still has the entry, as far as its memory shows."""
     index, term, command = last
     if index < raft.log.base_index:
-        return True  # Compacted, so committed: others have shown it.
+        # Only committed entries are compacted, and those are checked elsewhere.
+        return True
     if raft.log.term(index) != term:
         return False
     if index == raft.log.base_index:
@@ -262,12 +266,13 @@ def _has(raft: Raft, last: _Last) -> bool:
 
 
 class _Seen:
-    """What one incarnation's Raft was like after its last step.
+    """The Raft state of one incarnation of a replica after its previous step.
 
-    :ivar led_term: the term that it led, 0 where it did not lead.
-    :ivar last: the last entry of its log while it led.
-    :ivar roster: the last one of its log, and
-    :ivar end: index and term of the last entry then.
+    :ivar led_term: the term in which it was leader, or 0 if it was not.
+    :ivar last: its last log entry, if it was leader.
+    :ivar configuration: the latest cluster configuration in its log.
+    :ivar end: the index and term of its last entry when ``configuration`` was
+        determined.
     """
 
     def __init__(self, raft: Raft, roster: Roster) -> None:

@@ -1,4 +1,7 @@
-"""What is not yet as it will be for good: each says so, or nothing."""
+"""Queries for work that is still outstanding after all faults are healed.
+
+Most functions return a description of the outstanding work, or None if there is none.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def pending(cluster: SimulatedCluster) -> str | None:
-    """Which shard has a pending order; None where none has."""
+    """Describe a shard that has a pending order, if any."""
     return _some(
         cluster,
         "pending orders",
@@ -20,7 +23,7 @@ def pending(cluster: SimulatedCluster) -> str | None:
 
 
 def returning(cluster: SimulatedCluster) -> str | None:
-    """Which shard has a cancelled order whose stock is not back yet."""
+    """Describe a shard with a cancelled order that is not yet restocked, if any."""
     return _some(
         cluster,
         "orders whose stock is on its way back",
@@ -29,12 +32,12 @@ def returning(cluster: SimulatedCluster) -> str | None:
 
 
 def held(cluster: SimulatedCluster) -> str | None:
-    """Which shard holds stock for an order that is not paid."""
+    """Describe a shard that holds stock for an unpaid order, if any."""
     return _some(cluster, "orders that hold stock", "SELECT COUNT(*) FROM holds")
 
 
 def hold_seconds(cluster: SimulatedCluster) -> float:
-    """How long it takes at most until log time says that all those have ended."""
+    """Return the seconds until log time passes the deadline of the last stock hold."""
     longest = 0.0
     for group, cursor in _shards(cluster):
         last, ahead = cursor.execute(
@@ -48,7 +51,7 @@ def hold_seconds(cluster: SimulatedCluster) -> float:
 
 
 def untold(cluster: SimulatedCluster) -> str | None:
-    """Which shard has events of orders that have no place in the feed."""
+    """Describe a shard whose order events are not all in the order feed, if any."""
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
     placed = dict(inventory.execute("SELECT group_id, events FROM finished_orders"))
     for group, cursor in _shards(cluster):
@@ -61,7 +64,7 @@ def untold(cluster: SimulatedCluster) -> str | None:
 
 
 def last_place(cluster: SimulatedCluster) -> int:
-    """Return how many events the feed has."""
+    """Return the number of events in the order feed."""
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
     row = inventory.execute("SELECT places FROM order_counts").fetchone()
     return 0 if row is None else int(row[0])

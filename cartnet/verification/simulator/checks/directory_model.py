@@ -1,4 +1,4 @@
-"""The directory's log, kept in books of our own: who lives where."""
+"""A reference model of the directory, which maps usernames to shards."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from cartnet.verification.simulator.checks.log_model import LogBook
 
 
 class DirectoryBook(LogBook):
-    """What the directory is after the entries so far.
+    """The directory's expected state after the entries applied so far.
 
-    :ivar homes: each username's shard: the first claim's, for ever.
+    :ivar homes: the shard of each username. The first assignment is permanent.
     """
 
     def __init__(self) -> None:
@@ -16,7 +16,6 @@ class DirectoryBook(LogBook):
         self.homes: dict[str, str] = {}
 
     def apply(self, index: int, payload: bytes) -> None:
-        """Apply an entry."""
         command = self.read(payload)
         if command["do"] == "assign_shard":
             self.homes.setdefault(command["username"], command["shard"])

@@ -1,4 +1,4 @@
-"""The replicas' files, after each transaction that is done and synced."""
+"""Checks each replica's file after every write transaction."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 UNDER_WAY_SECONDS_MAX: Final = 3.0
-"""How long an acknowledgement may be under way."""
+"""The longest time that an acknowledgement can be in flight."""
 
 
 @dataclass
 class Durable:
-    """What one replica's disk holds for good.
+    """The state that one replica's disk holds durably.
 
-    :ivar generation: of the disk: after a wipe or an old copy all begins anew.
-    :ivar commit_index: as its file has it; what comes after may be replaced.
-    :ivar since: when it was first seen, in seconds.
-    :ivar is_whole: whether it has all that was ever synced to this very file: a new
-        one has, and one with a flipped bit elsewhere.
-    :ivar former: what the disk held before it was replaced.
-    :ivar file_id: which file it is, by its own word.
+    :ivar generation: the disk's generation. A wipe or restore starts a new record.
+    :ivar commit_index: the commit index in the file. Later entries may be overwritten.
+    :ivar since: the simulated time at which this generation was first seen.
+    :ivar is_complete: whether the file has everything ever synced to it. That is true
+        of a new file, and of one whose flipped bit hit something else.
+    :ivar previous: the state of the disk before it was replaced.
+    :ivar file_id: the id stored in the file.
     """
 
     generation: int
@@ -46,9 +46,9 @@ class Durable:
 
 
 class Files:
-    """Looks at one group's files.
+    """Checks the files of one group's replicas.
 
-    :ivar founding: the ids of the files that replicas had at first.
+    :ivar bootstrap_file_ids: the id of each initial member's first file.
     """
 
     def __init__(self, truth: Truth, tally: Tally, now: Callable[[], float]) -> None:
@@ -62,12 +62,14 @@ class Files:
         self._entries: dict[tuple[int, int], tuple[int, tuple[int, int] | None]] = {}
 
     def holds(self, name: str, index: int, term: int) -> bool:
-        """Whether the disk of ``name`` has the entry for good."""
+        """Return whether the disk of replica ``name`` durably holds an entry."""
         return any(_holds(each, index, term) for each in self._lately(name))
 
     def _lately(self, name: str) -> Iterator[Durable]:
-        """What the disk of ``name`` has, and had a moment ago: what it acknowledged
-        before it was lost may be on its way still."""
+        """Yield a disk's current state, and any state that was replaced moments ago.
+
+        An acknowledgement sent before the disk was lost may still be in flight.
+        """
         durable = self.durable.get(name)
         while durable is not None:
             yield durable
@@ -75,14 +77,17 @@ class Files:
             durable = durable.former if replaced_lately else None
 
     def counted(self, name: str) -> str | None:
-        """The file of ``name`` that the group was founded with, or has let in."""
+        """Return the id of the file with which ``name`` bootstrapped or was last
+        admitted.
+        """
         return self._truth.admitted.get(name, self.founding.get(name))
 
     def was_replaced(self, name: str) -> bool:
-        """Whether ``name`` has lost what it had acknowledged: its file is none that
-        counts, or an old copy, or damage has taken something of it.
+        """Return whether replica ``name`` may have lost entries that it acknowledged.
 
-        Then nothing holds it to that, until a new file of it is let in.
+        That is so if its file is not the admitted one, is an old copy, or lost data to
+        corruption. Its acknowledgements are then not checked until a new file is
+        admitted.
         """
         durable = self.durable.get(name)
         return durable is None or not (
@@ -90,21 +95,25 @@ class Files:
         )
 
     def binds(self, name: str, term: int, candidate: str) -> bool:
-        """Whether a disk of ``name`` has had for good, in whatever file, that vote, or
-        a greater term: after that no file votes in ``term`` but an old copy."""
+        """Return whether any file of ``name`` has durably held this vote or a later
+        term.
+
+        After that, only an old copy of a file could vote again in ``term``.
+        """
         return (
             term < self._terms.get(name, 0)
             or candidate in self._votes.get((name, term), {}).values()
         )
 
     def has_file(self, name: str, file_id: str) -> bool:
-        """Whether ``name`` has that file, or has lost it a moment ago."""
+        """Return whether ``name`` has the given file, or lost it only moments ago."""
         return any(each.file_id == file_id for each in self._lately(name))
 
     def stopped(self, name: str, disk: SimulatedDisk, *, begins_anew: bool) -> None:
-        """A replica has stopped by itself, and says that it was for its disk.
+        """Check that a replica that stopped because of its disk really had a disk
+        fault.
 
-        :raises Incorrect: nothing was done to that.
+        :raises GuaranteeViolation: no fault was injected into that disk.
         """
         if begins_anew:
             self._tally.require(
@@ -118,22 +127,23 @@ class Files:
             )
 
     def written(self, name: str, generation: int, file: File) -> None:
-        """A transaction of ``name`` is done; its process has not heard yet.
+        """Check a file after a transaction, before its replica gets the result.
 
-        :raises Incorrect: the file is not as it must be.
+        :raises GuaranteeViolation: the file breaks an invariant.
         """
         cursor = file.plain_cursor()
         try:
             state, (base_index, base_term) = journal.state(cursor), journal.base(cursor)
             last_index, last_term = journal.last(cursor)
             (digest,) = cursor.execute("SELECT (SELECT digest FROM digest)").fetchone()
-            # Every column, since a byte of the schema itself may have been changed.
+            # Name every column, because a flipped bit may have changed the schema.
             cursor.execute("SELECT idx, term, checksum, command FROM log LIMIT 0")
             durable = self.durable.get(name)
             if durable is None or durable.generation != generation:
                 durable = self._begun(name, generation, file)
         except (sqlite3.Error, UnicodeDecodeError, journal.Damaged):
-            return  # The file is being made, or is damaged and about to be found so.
+            # The file is still being created, or its replica will find it corrupt.
+            return
         term, vote = state.hard_state.term, state.hard_state.vote
         commit, applied = state.commit_index, state.applied_index
         self._check_term(name, durable, term, vote, is_safe=file.is_safe)
@@ -157,12 +167,12 @@ class Files:
         if file.is_safe:
             durable.last_index, durable.last_term = last_index, last_term
         elif (last_index, last_term) != (durable.last_index, durable.last_term):
-            # What is new may be lost, and what it took the place of is gone.
+            # The new entries may be lost, and the entries they replaced are gone.
             durable.last_index = min(durable.last_index, durable.commit_index)
         durable.file = file
 
     def _begun(self, name: str, generation: int, file: File) -> Durable:
-        """A replica has started on its first disk, or on what was put in its place."""
+        """Start a new record for a replica's first disk or for a replacement disk."""
         file_id = owner.read(file.plain_cursor())["file_id"]
         if name in self._truth.group.names:
             self.founding.setdefault(name, file_id)
@@ -189,7 +199,7 @@ class Files:
             durable.term,
         )
         if not is_safe:
-            return  # Nobody may be told of it yet.
+            return  # The replica must not act on an unsynced term or vote.
         durable.term, durable.vote = term, vote
         self._terms[name] = max(term, self._terms.get(name, 0))
         if vote is not None:
@@ -206,8 +216,8 @@ class Files:
                 " in term ",
                 term,
             )
-        # An old copy of a file that counted votes until it hears that it no longer
-        # does: nobody counts its vote who knows that.
+        # An old copy of an admitted file votes until it learns that it was replaced.
+        # Members that know of the replacement ignore its vote.
         if durable.is_whole:
             self._tally.require(
                 "R7 R9 S2 a file that was not let in votes for nobody",
@@ -229,8 +239,11 @@ class Files:
         base_index: int,
         base_term: int,
     ) -> None:
-        """Each entry against the one true entry of its index and term, and that one's
-        predecessor: by induction equal entries have equal logs before them (3.5)."""
+        """Check the Log Matching property (section 3.5 of the Raft dissertation).
+
+        Entries with the same index and term must have the same command and predecessor.
+        By induction, their logs are then equal up to that point.
+        """
         before: tuple[int, int] | None = None
         if settled == base_index and base_index:
             before = base_index, base_term
@@ -238,11 +251,11 @@ class Files:
             index, term = entry.index, entry.term
             checksum = journal.checksum(bytes(entry.command))
             if not is_sound:
-                # Damaged on the disk: its replica has yet to find that.
+                # The entry is corrupt, and its replica has not noticed yet.
                 before = None
                 continue
             if file.disk.hurt and before is not None and before[0] != index - 1:
-                # Damage to the tree hides rows from who seeks them by their indexes.
+                # A corrupt B-tree can hide rows from a lookup by index.
                 before = None
             known_sum, known_before = self._entries.get((index, term), (checksum, None))
             self._tally.require(
@@ -282,8 +295,10 @@ def _has(cursor: sqlite3.Cursor, index: int, term: int) -> bool:
 
 
 def _is_kept(former: Durable, file: File, file_id: str) -> bool:
-    """Whether all is in the file that the disk held for good before it was changed:
-    its replica has just held each entry that is left against its checksum."""
+    """Return whether a corrupted file still has everything that it held durably.
+
+    Its replica has just verified the checksum of each remaining entry.
+    """
     cursor = file.plain_cursor()
     kept = journal.state(cursor).hard_state
     return (

@@ -1,4 +1,4 @@
-"""The inventory's log, kept in books of our own: dicts, no SQL, no product code."""
+"""A reference model of the inventory, written without SQL or production code."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.watcher import Table
 
 FRESH: Final = {item: (price, stock) for item, price, stock in share.FRESH}
-"""Price and stock of what a fresh inventory holds."""
+"""The price and stock of each item in a new inventory."""
 
 DAY_SECONDS: Final = 24 * 3600
 
 
 class TokenBook(NamedTuple):
-    """What a program may do, and until when."""
+    """An API token's name, permissions and expiry time."""
 
     name: str
     rights: set[str]
@@ -31,18 +31,17 @@ class TokenBook(NamedTuple):
 
 
 class InventoryBook(LogBook):
-    """What the inventory is after each index.
+    """The inventory's expected state, with its item table at every index.
 
-    :ivar table: price and stock of each item.
-    :ivar sold: how many were taken for orders, and not taken back.
-    :ivar takings: what was taken, by order.
-    :ivar returned: of the orders whose stock was taken back, the index at which it was.
-    :ivar places: the shard and the number of each event in the feed; the first has
-        place 1.
-    :ivar receivers: through which place each has had the feed.
-    :ivar tokens: what programs may do, by the hash of their token.
-    :ivar accounts: password hash and key of the operator's, once there is one.
-    :ivar keys: the operator's keys that were used up, with their calls.
+    :ivar table: the price and stock of each item.
+    :ivar sold: the units of each item allocated to orders and not restocked.
+    :ivar allocations: the stock allocated to each order.
+    :ivar returned: for each restocked order, the log index of the restock.
+    :ivar feed: the shard id and event number of each order feed event, from offset 1.
+    :ivar subscriber_offsets: the last feed offset delivered to each subscriber.
+    :ivar tokens: the API tokens, by hash.
+    :ivar accounts: the password hash and creation key of the operator, once it exists.
+    :ivar keys: the call for which each of the operator's idempotency keys was used.
     """
 
     def __init__(self) -> None:
@@ -67,11 +66,10 @@ class InventoryBook(LogBook):
         self._tables: list[Table] = [{}]
 
     def at(self, revision: int) -> Table:
-        """The table as it was after ``revision``."""
+        """Return the item table as of ``revision``."""
         return self._tables[bisect_right(self._indexes, revision) - 1]
 
     def apply(self, index: int, payload: bytes) -> None:
-        """Apply an entry."""
         command = self.read(payload)
         what = command.pop("do")
         if what == "found":
@@ -137,7 +135,9 @@ class InventoryBook(LogBook):
             self.tokens[command["token"]] = book
 
     def _import(self, what: str, command: dict[str, Any]) -> None:
-        """Have a catalogue's parts count once all of them are here."""
+        """Stage part of a catalogue import, or apply the import once all parts are
+        staged.
+        """
         if command["key"] is not None:
             self.keys[command["key"]] = what
         parts = self._staged[command["batch"]]
@@ -149,7 +149,7 @@ class InventoryBook(LogBook):
                 _, count = table.get(item["item"], (0, 0))
                 table[item["item"]] = item["price"], item.get("stock", count)
             self.table = table
-            parts[-1] = []  # It counts once.
+            parts[-1] = []  # Prevent the batch from being imported twice.
 
     def _may_change(self, session: str | None) -> bool:
         if session is None or session in self._sessions:

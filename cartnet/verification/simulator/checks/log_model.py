@@ -1,4 +1,4 @@
-"""What the books of all groups have in common: the log's time."""
+"""The base class of the reference models, which tracks log time."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from cartnet.base import versions
 
 
 class LogBook:
-    """Reads a log's commands, one after the other.
+    """Decodes a log's commands in order and tracks log time.
 
-    :ivar time: the latest stamp, and by how much the log is ahead of clocks.
-    :ivar version: that the group speaks; whoever reads the log says so.
+    :ivar time: the log time: the latest timestamp plus the recorded clock skew.
+    :ivar version: the group's format version, which the caller keeps up to date.
     """
 
     def __init__(self) -> None:
@@ -23,11 +23,11 @@ class LogBook:
 
     @property
     def date(self) -> int:
-        """What a calendar says at that time."""
+        """The wall clock time that corresponds to the current log time."""
         return self.time - self._ahead
 
     def read(self, payload: bytes) -> dict[str, Any]:
-        """Return the next entry's command, by its fields."""
+        """Decode the next entry's command into a dict, and advance log time."""
         stamp, command = msgspec.json.decode(payload)
         self.time = max(self.time, stamp + self._ahead)
         if command["do"] == "note_ahead":

@@ -1,4 +1,4 @@
-"""Who votes (R9), by the entries themselves: a Raft's own word is only compared."""
+"""Checks each replica's voters against the configurations in its log (R9)."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ def voters_of(roster: Roster) -> set[str]:
 
 
 class Members:
-    """Looks at the rosters in one group's logs."""
+    """Checks the cluster configurations in one group's logs."""
 
     def __init__(self, truth: Truth, tally: Tally) -> None:
         self._truth = truth
         self._tally = tally
         names = truth.group.names
         self._first = Roster(dict.fromkeys(names, ""), (), len(names), 0)
-        # All that were ever in a log, by index and term.
+        # Every configuration ever seen in a log, by index and term.
         self._logged: dict[tuple[int, int], Roster] = {}
 
     def look(self, name: str, raft: Raft, settled: int) -> Roster:
-        """Return the last roster of a log that has changed behind ``settled``.
+        """Check the entries after ``checked_index``; return the latest configuration.
 
-        :raises Incorrect: it should not be there, or the replica goes by another.
+        :raises GuaranteeViolation: the log contains an illegal configuration change.
         """
         first = max(settled + 1, raft.log.cached_from)
         for entry in raft.log.slice(first, raft.log.last_index, sys.maxsize) or ():
@@ -42,8 +42,10 @@ class Members:
         return self._last(raft, raft.log.last_index)
 
     def check_voters(self, name: str, raft: Raft, roster: Roster) -> None:
-        """:raises Incorrect: a replica does not go by the last roster of its log."""
-        # Before its first roster a new file goes by all who were ever admitted.
+        """Check that a replica's voters are those of the latest configuration in its
+        log.
+        """
+        # Until it receives a configuration, a new file uses all members ever admitted.
         if roster.index or raft.leads:
             self._tally.require(
                 "R9 the voters are those of the last roster in the log",

@@ -1,4 +1,4 @@
-"""When entries took effect, in the order of customers' calls and returns."""
+"""Records when log entries took effect, on the history's logical clock."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ if TYPE_CHECKING:
 
 
 class Moments:
-    """Notes, after each step of a group's replicas, what is new.
+    """Records when each of a group's entries was first committed and first applied.
 
-    Nobody sees an entry's effect before it is committed, and everybody does who asks
-    after somebody has applied it (R12).
+    An entry takes effect between these two times. No client sees it before it is
+    committed, and every request made after it was applied sees it (R12).
     """
 
     def __init__(self, truth: Truth, history: History) -> None:
@@ -23,7 +23,7 @@ class Moments:
         self._applied: dict[int, int] = {}
 
     def look(self) -> None:
-        """A replica has done something."""
+        """Record the entries that were committed or applied since the last step."""
         committed, applied = len(self._committed), len(self._applied)
         while committed + 1 in self._truth.committed:
             committed += 1
@@ -33,5 +33,5 @@ class Moments:
             self._applied[applied] = self._history.moment()
 
     def of(self, index: int) -> tuple[int, int | None]:
-        """Return between which moments an entry took effect."""
+        """Return the earliest and latest time at which an entry took effect."""
         return self._committed[index], self._applied.get(index)

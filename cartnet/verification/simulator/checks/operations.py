@@ -1,4 +1,4 @@
-"""Customers' operations against the logs: what was acknowledged, and what was not."""
+"""Checks the responses that customers received against the committed logs."""
 
 from __future__ import annotations
 
@@ -25,10 +25,11 @@ def check(
     shards: Mapping[str, ShardBook],
     inventory: InventoryBook,
 ) -> list[Timed]:
-    """Look at each operation.
+    """Check that acknowledged operations are in the logs and rejected ones are not.
 
-    :return: orders that nobody has heard of, for the inventory's history.
-    :raises Incorrect: a guarantee was broken.
+    :return: steps for the inventory's history, one for each order that was placed
+        without its customer getting a response.
+    :raises GuaranteeViolation: a check failed.
     """
     used = {key for book in shards.values() for key in book.keys}
     used |= {("operator", key) for key in inventory.keys}
@@ -110,7 +111,7 @@ def _check_order(
 
 
 def _bought(order: dict[str, Any]) -> Bought:
-    """What a customer was told of an order that is taken."""
+    """Extract the lines and amounts from an order in a response."""
     lines = [(line["item"], line["quantity"], line["price"]) for line in order["lines"]]
     terms = [order.get(name) for name in ("number", "shipping", "tax")]
     return Bought(order["total"], lines, *terms)

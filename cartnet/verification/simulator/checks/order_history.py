@@ -1,4 +1,4 @@
-"""What has become of orders: in both groups, in the feed, and by customers' word."""
+"""Checks that shards, inventory, order feed and customers agree about each order."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ BECOMES: Final = {
     "placed": ("placed", "cancelled"),
     "cancelled": ("cancelled",),
 }
-"""What an order may be after an event, by what it was before."""
+"""The statuses that an order may have after an event, by its previous status."""
 
 
 def check_ends(book: ShardBook, tally: Tally) -> None:
-    """Each order is placed once, or cancelled, for good."""
+    """Check that every status change of an order is a legal transition."""
     known = dict.fromkeys(book.orders.before_events, "placed")
     for event in book.orders.events:
         before = known.get(event.order)
@@ -42,7 +42,7 @@ def check_ends(book: ShardBook, tally: Tally) -> None:
 
 
 def check_returned(book: ShardBook, inventory: InventoryBook, tally: Tally) -> None:
-    """What was taken back is what was cancelled, and is not held any more."""
+    """Check that exactly the cancelled orders were restocked, and no hold is left."""
     for name, order in book.orders.known.items():
         group_id, _, index = name.rpartition("-")
         returned = (group_id, int(index)) in inventory.returned
@@ -58,7 +58,7 @@ def check_returned(book: ShardBook, inventory: InventoryBook, tally: Tally) -> N
 
 
 def steps_back(inventory: InventoryBook, moments: Moments) -> Iterator[Timed]:
-    """Give what was taken back, for the inventory's history."""
+    """Yield a step of the inventory's history for each restock."""
     for order, at in inventory.returned.items():
         lines = [(item, count) for item, count, _ in inventory.takings[order].lines]
         began, ended = moments.of(at)
@@ -68,7 +68,7 @@ def steps_back(inventory: InventoryBook, moments: Moments) -> Iterator[Timed]:
 def check_answers(
     history: History, inventory: InventoryBook, moments: Moments, tally: Tally
 ) -> None:
-    """Who is told that an order is cancelled finds its stock in the shop."""
+    """Check that an order was restocked before its cancellation was acknowledged."""
     for operation in history.operations:
         if operation.call != "cancel_order" or operation.ending != "ok":
             continue
@@ -90,7 +90,7 @@ def check_feed(
     shards: Mapping[str, ShardBook],
     tally: Tally,
 ) -> None:
-    """What was told of each place is what its event was."""
+    """Check each event read from the order feed against the shard's model."""
     books = {book.group_id: book for book in shards.values()}
     for place, order in bookkeeper.events.items():
         group_id, number = inventory.places[place - 1]
@@ -111,7 +111,7 @@ def check_feed(
 def check_places(
     shards: Iterable[ShardBook], inventory: InventoryBook, tally: Tally
 ) -> None:
-    """Once all is quiet, the feed has all events there are."""
+    """Check that, after convergence, the order feed has every event of every shard."""
     for book in shards:
         placed = [
             number for group, number in inventory.places if group == book.group_id

@@ -1,4 +1,4 @@
-"""What becomes of a shard's orders, kept in books of our own."""
+"""A reference model of a shard's orders and their events."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ if TYPE_CHECKING:
 
 
 class Bought(NamedTuple):
-    """What was taken from stock for an order, as both groups have it.
+    """The lines and amounts of an order, on which shard and inventory must agree.
 
-    :ivar lines: item, quantity and price of each.
+    :ivar lines: the item, quantity and price of each line.
     """
 
     total: int
@@ -25,7 +25,7 @@ class Bought(NamedTuple):
 
     @classmethod
     def of(cls, decision: dict[str, Any]) -> Bought:
-        """Read what the shard was told."""
+        """Build a purchase from the inventory's decision."""
         lines = [(ln["item"], ln["quantity"], ln["price"]) for ln in decision["lines"]]
         terms = [decision.get(name) for name in ("number", "shipping", "tax")]
         return cls(decision["total"], lines, *terms)
@@ -33,10 +33,10 @@ class Bought(NamedTuple):
 
 @dataclass
 class PaymentBook:
-    """What was paid for an order.
+    """The payment of an order.
 
-    :ivar event: the number of the event that it was.
-    :ivar due: whether it has to be paid back.
+    :ivar event: the number of the event that recorded the payment.
+    :ivar due: whether a refund is due.
     """
 
     reference: str
@@ -47,13 +47,13 @@ class PaymentBook:
 
 @dataclass
 class OrderBook:
-    """A user's order.
+    """One order.
 
-    :ivar bought: None while it is pending.
+    :ivar purchase: the allocated lines and amounts; None while the order is pending.
     :ivar status: ``pending``, ``unpaid``, ``placed`` or ``cancelled``.
-    :ivar held_until: log time until which its stock waits for a payment; 0 where the
-        inventory is to take it back; None where nothing of it may go back.
-    :ivar goes_back: whether it was cancelled, and its stock not kept out.
+    :ivar held_until: the log time until which stock is held for payment; 0 if a restock
+        is due; None if there is no hold.
+    :ivar should_restock: whether the order was cancelled with restocking.
     """
 
     user: str
@@ -70,7 +70,7 @@ class OrderBook:
 
 
 class EventBook(NamedTuple):
-    """An order was placed, or something has become of it; and how it was then."""
+    """One order event, with the order's state after it."""
 
     order: str
     at: int
@@ -84,12 +84,12 @@ class EventBook(NamedTuple):
 
 @dataclass
 class OrdersBook:
-    """All of a shard's orders, and what has become of them.
+    """All orders and order events of one shard.
 
-    :ivar known: those that are placed or pending, by id, in the order begun.
-    :ivar begun: likewise, with those that were refused.
-    :ivar events: in their order; the first has number 1.
-    :ivar before_events: those that were placed before the shard had events.
+    :ivar known: the orders that were not rejected, by id, oldest first.
+    :ivar begun: all orders, including the rejected ones.
+    :ivar events: the events in order, numbered from 1.
+    :ivar before_events: the orders placed before the format version that has events.
     """
 
     known: dict[str, OrderBook] = field(default_factory=dict)
@@ -109,10 +109,10 @@ class OrdersBook:
         *,
         told: bool,
     ) -> None:
-        """Place a pending order, or forget it where nothing was taken.
+        """Place a pending order, or drop it if no stock was allocated.
 
-        :param ends_at: until when it has to be paid, if it has to be.
-        :param told: whether there are events of orders by now.
+        :param ends_at: the payment deadline, or None if no payment is required.
+        :param has_events: whether the shard's format version records order events.
         """
         order = self.known[name]
         if bought is None:
@@ -135,9 +135,9 @@ class OrdersBook:
         *,
         is_staff: bool,
     ) -> bool:
-        """Do what somebody asks for; say whether the log has decided on it.
+        """Apply a command to an order. Return False if it must be retried later.
 
-        :param by: who asks: one of the staff, or the order's user.
+        :param by: the staff member or customer who sent the command.
         """
         order = self.known.get(command["order"])
         if order is None or not (is_staff or order.user == by):
@@ -154,7 +154,7 @@ class OrdersBook:
         return True
 
     def expire(self, name: str, time: int, date: int) -> None:
-        """Cancel an order that was not paid, once log time says so."""
+        """Cancel an unpaid order if log time has reached its deadline."""
         order = self.known.get(name)
         if order is None or order.status != "unpaid":
             return
@@ -163,12 +163,12 @@ class OrdersBook:
             self._cancel(name, order, date, None, "not paid in time", restock=True)
 
     def returned(self, name: str) -> None:
-        """The inventory has what an order had."""
+        """Drop a cancelled order's hold, because the inventory has restocked it."""
         order = self.known.get(name)
         if order is not None and order.status == "cancelled":
             order.held_until = None
 
-    # --- What people do --------------------------------------------------------------
+    # --- Commands from staff and customers -------------------------------------------
 
     def _mark(
         self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
@@ -223,7 +223,7 @@ class OrdersBook:
         reference, amount = command["reference"], command["amount"]
         if amount != order.bought.total or order.payment is not None:
             return
-        # A placed order did not wait for it.
+        # "settled" is the payment of an order that was placed without waiting for it.
         what = "settled" if order.status == "placed" else "paid"
         if order.status == "unpaid":
             order.status, order.held_until = "placed", None

@@ -1,4 +1,4 @@
-"""Full replays of a group's log, from its first entry, by the product's machine."""
+"""Replays a group's whole log through the production state machine."""
 
 from __future__ import annotations
 
@@ -24,14 +24,15 @@ def replay(
     tally: Tally,
     applied: Callable[[Any, int, bytes], None] = lambda *_: None,
 ) -> Any:
-    """Hold every digest that any replica has had against a replay's; give its tables.
+    """Replay the log, compare every observed digest with it, and return a cursor.
 
-    Replicas that were brought up by snapshots, restarts or batches have the digests
-    that a replica has which applied every entry, one by one (R10).
+    Replicas that went through snapshots, restarts or batching must have the same
+    digests as one that applied each entry individually (R10).
 
-    :param applied: looks at the tables after each entry that the machine has seen, of
-        an index and a command.
-    :raises Incorrect: a digest differs, or nobody has shown one of the entries.
+    :param on_applied: called with the cursor, index and command after each entry that
+        reaches the state machine.
+    :raises GuaranteeViolation: a digest differs, or a committed entry was never
+        observed.
     """
     machine = machine_for(truth.group.kind)
     connection = sqlite3.connect(":memory:", isolation_level=None)

@@ -1,4 +1,4 @@
-"""What replicas' calls ask of the log, and what they are told."""
+"""Checks the reads and proposals that request handlers make on a replica."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Requests:
-    """Looks at one group's linearizable reads and proposals, on all replicas."""
+    """Checks the linearizable reads and the proposals on all replicas of one group."""
 
     def __init__(self, truth: Truth, tally: Tally) -> None:
         self._truth = truth
@@ -34,14 +34,14 @@ class Requests:
         self._found: Incorrect | None = None
 
     def watch(self, replica: Replica) -> None:
-        """Look at all that a replica's calls ask for."""
-        replica.read = self._reading(replica)  # type: ignore[method-assign] # its calls
-        replica.propose = self._proposing(replica)  # type: ignore[method-assign] # too
+        """Wrap a replica's ``read`` and ``propose`` methods with checks."""
+        replica.read = self._reading(replica)  # type: ignore[method-assign]
+        replica.propose = self._proposing(replica)  # type: ignore[method-assign]
 
     def stepped(self, replica: Replica) -> None:
-        """A replica has done something.
+        """Raise any violation found so far, and probe a leader that is behind.
 
-        :raises Incorrect: a read was too old.
+        :raises GuaranteeViolation: a read returned stale data.
         """
         if self._found is not None:
             raise self._found
@@ -52,8 +52,10 @@ class Requests:
                 self._ask(replica)
 
     def _ask(self, replica: Replica) -> None:
-        """Ask one for a read that may only think that it leads, or has just begun to:
-        customers are seldom there at that moment."""
+        """Read from a leader that was just elected or may have been replaced.
+
+        Customers' requests rarely arrive at exactly that moment.
+        """
         asked = replica.name, self._truth.applied_index
         if asked == self._asked:
             return
@@ -65,7 +67,7 @@ class Requests:
             return
         reading.addErrback(lambda failure: failure.trap(Refused))
 
-    # --- R12: a read, against what anybody had applied when it was asked for ---------
+    # --- R12: a read sees everything that was applied before it began ----------------
 
     def _reading(self, replica: Replica) -> Any:
         former = replica.read
@@ -73,7 +75,7 @@ class Requests:
         def read(query: Callable[[Any], Any], *, stale: bool = False) -> Deferred[Any]:
             if stale:
                 return former(query, stale=True)
-            # A write is acknowledged after it was applied by whoever does so.
+            # A write is acknowledged only after some replica has applied it.
             least = self._truth.applied_index
 
             def looked_at(tables: Any) -> Any:
@@ -85,13 +87,13 @@ class Requests:
         return read
 
     def _look(self, replica: Replica, tables: Any, least: int) -> None:
-        # By name, because a former release has its own class.
+        # Compare by name, because an old release has its own class.
         if type(tables).__name__ == Memory.__name__:
             assert replica.raft is not None
             applied = replica.raft.applied_index
             self._tally.reached["a read looked at memory"] += 1
         else:
-            # The former release's queries have the cursor itself.
+            # Release 0.1.0 passes the cursor itself to a query.
             cursor = getattr(tables, "cursor", tables).connection.plain_cursor()
             (applied,) = cursor.execute(
                 "SELECT applied_index FROM hard_state"
@@ -107,10 +109,10 @@ class Requests:
                 least,
             )
         except Incorrect as incorrect:
-            # The product would take it for an error of the query.
+            # Raise it later: the replica would treat it as an error of the query.
             self._found = self._found or incorrect
 
-    # --- S10: what is said not to be done never is -----------------------------------
+    # --- S10: a rejected proposal is never committed ---------------------------------
 
     def _proposing(self, replica: Replica) -> Any:
         former = replica.propose
@@ -131,7 +133,7 @@ class Requests:
         return propose
 
     def check_refused(self) -> None:
-        """:raises Incorrect: the log has what was said not to be done."""
+        """Check that no proposal reported as not executed is in the committed log."""
         committed: Counter[bytes] = Counter()
         for _, payload in self._truth.committed.values():
             if payload.startswith(b"["):

@@ -1,4 +1,4 @@
-"""Nothing piles up: what replicas hold once all is quiet."""
+"""Checks that idle replicas do not leak timers or connections."""
 
 from __future__ import annotations
 
@@ -9,20 +9,19 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
 CALLS_AT_PEACE_MAX: Final = 16
-"""Delayed calls of one replica: ticks, pings, surveys, feeds, and the like."""
+"""The most timers that an idle replica needs, for ticks, pings, polls and feeds."""
 
 
 def excess(cluster: SimulatedCluster) -> str | None:
-    """What a replica holds that it cannot need while nothing happens, or None."""
+    """Describe a replica with more timers or connections than it needs, if any."""
     world = cluster.world
-    # To find the members each process has clients of its own, of every group.
+    # For discovery, each process has an extra client for every group.
     finding = 2 if cluster.changes else 0
     for name in cluster.replicas:
         calls = len(world.hosts[name].seams.clock.getDelayedCalls())
         if calls > CALLS_AT_PEACE_MAX + finding * len(cluster.topology.groups):
             return f"{name} has {calls} delayed calls"
-        # An end whose other one died in silence, perhaps before it was established, is
-        # the kernel's to find, by keep-alive.
+        # Ignore half-open connections, which the kernel's keep-alive would close.
         living = [e for e in world.network.ends(name) if e.other.is_established]
         others = Counter(end.remote for end in living)
         for other, ends in others.items():
@@ -32,10 +31,13 @@ def excess(cluster: SimulatedCluster) -> str | None:
 
 
 def _connections_max(cluster: SimulatedCluster, name: str, other: str) -> int:
-    """Of one replica and one other host: a client has one, members dial each other."""
+    """Return how many connections a replica may have with another host.
+
+    A client opens one, and two members each open one to the other.
+    """
     group = cluster.topology.group_of(name)
     if other not in group.names:
         return 1
-    # Balancers are clients of their own group, for the directory: each of two may
-    # have found the other leading when it asked last.
+    # Balancers are also clients of their own group, for the directory. Each of two
+    # balancers may last have seen the other as the leader.
     return 4 if group.name == "lb" else 2

@@ -1,4 +1,4 @@
-"""A shard's log, kept in books of our own: accounts, keys, carts and orders."""
+"""A reference model of a shard: accounts, idempotency keys, carts and orders."""
 
 from __future__ import annotations
 
@@ -16,10 +16,11 @@ from cartnet.verification.simulator.checks.order_model import (
 
 @dataclass
 class CartBook:
-    """A user's cart: quantities in the order added.
+    """A user's cart.
 
-    :ivar version: how often they have changed.
-    :ivar pending: the order that it waits for.
+    :ivar version: the number of changes to its lines.
+    :ivar lines: the quantity of each item, in the order added.
+    :ivar pending: the id of the pending order for which the cart is frozen.
     """
 
     version: int = 0
@@ -28,11 +29,12 @@ class CartBook:
 
 
 class ShardBook(LogBook):
-    """What a shard is after the entries so far.
+    """A shard's expected state after the entries applied so far.
 
-    :ivar accounts: their password hashes, and the keys that they were made under.
-    :ivar keys: the call that a user's key was used up by, or one of the staff's.
-    :ivar orders: and what has become of them.
+    :ivar accounts: the password hash and creation key of each account.
+    :ivar keys: the call for which each (user or staff member, idempotency key) was
+        used.
+    :ivar orders: the shard's orders and their events.
     """
 
     def __init__(self) -> None:
@@ -45,7 +47,6 @@ class ShardBook(LogBook):
         self._sessions: dict[str, str] = {}
 
     def apply(self, index: int, payload: bytes) -> None:
-        """Apply an entry."""
         command = self.read(payload)
         what = command.pop("do")
         match what:
@@ -85,7 +86,7 @@ class ShardBook(LogBook):
     def _do(
         self, index: int, user: str, key: str | None, what: str, command: dict[str, Any]
     ) -> bool:
-        """Do it; say whether that used the key up."""
+        """Apply a cart or checkout command. Return whether it consumed its key."""
         cart = self.carts.get(user, CartBook())
         if command.get("unknown_item") and (
             what == "add_to_cart" or command.get("quantity")
@@ -137,7 +138,7 @@ class ShardBook(LogBook):
         )
 
     def _handle(self, what: str, command: dict[str, Any]) -> None:
-        """Do something to an order; what is not done once by its nature has a key."""
+        """Apply an order command. Those that are not naturally idempotent use a key."""
         session, key, staff = command["session"], command["key"], command.get("by")
         by = staff or self._sessions.get(session)
         keyed = what in ("mark_order", "confirm_refund")

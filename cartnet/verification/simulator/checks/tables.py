@@ -1,4 +1,4 @@
-"""The product's tables against the books: what its machines have made of their logs."""
+"""Compares the production state machines' tables with the reference models."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Book = DirectoryBook | InventoryBook | ShardBook
 
 
 def check_entry(book: Book, cursor: Any, index: int, tally: Tally) -> None:
-    """Look at what is small, after each entry: ``index`` is its."""
+    """Compare the small tables with the model after the entry at ``index``."""
     time = cursor.execute("SELECT log_time FROM machine").fetchone()[0]
     tally.require(
         "S6 log time never goes back, at every index",
@@ -47,7 +47,7 @@ def check_entry(book: Book, cursor: Any, index: int, tally: Tally) -> None:
 
 
 def _check_homes(book: DirectoryBook, cursor: Any, index: int, tally: Tally) -> None:
-    """Who was at home somewhere first is there for ever."""
+    """Check that each username is still on the shard it was first assigned to."""
     homes = dict(cursor.execute("SELECT username, shard FROM homes"))
     tally.require(
         "S9 D3 homes are those of the first claims, at every index",
@@ -64,7 +64,7 @@ def _check_homes(book: DirectoryBook, cursor: Any, index: int, tally: Tally) -> 
 def _check_accounts(
     book: InventoryBook | ShardBook, cursor: Any, index: int, tally: Tally
 ) -> None:
-    """Accounts have the passwords and keys that they were made with."""
+    """Check that accounts have the password hash and key they were created with."""
     found = {
         user: (password_hash, key)
         for user, password_hash, key in cursor.execute(
@@ -87,7 +87,7 @@ def _check_accounts(
 
 
 def _check_items(book: InventoryBook, cursor: Any, index: int, tally: Tally) -> None:
-    """Stock is right, and all of it accounted for."""
+    """Check each item's price and stock, and that all sold units are accounted for."""
     rows = cursor.execute(
         "SELECT item, price, stock, removed, initial_stock + operator_changes - stock"
         " FROM items ORDER BY item"
@@ -131,7 +131,7 @@ def _sold(book: InventoryBook) -> dict[str, int]:
 
 
 def check_takings(book: InventoryBook, cursor: Any, tally: Tally) -> None:
-    """What the log sold is what the takings add up to, but for those taken back."""
+    """Check that allocations that were not restocked add up to the units sold."""
     taken = dict(
         cursor.execute(
             "SELECT item, SUM(quantity) FROM taking_lines l WHERE NOT EXISTS"
@@ -152,7 +152,7 @@ def check_takings(book: InventoryBook, cursor: Any, tally: Tally) -> None:
 
 
 def _check_carts(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
-    """Versions, lines in the order added, and the orders that carts wait for."""
+    """Check each cart's version, lines, line order and pending order."""
     lines: dict[str, list[tuple[str, int]]] = defaultdict(list)
     for user, item, quantity in cursor.execute(
         "SELECT username, item, quantity FROM cart_lines ORDER BY added_index"
@@ -183,7 +183,7 @@ def _check_carts(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None
 
 
 def _check_held(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
-    """Whose stock may go back, and until when it is held; and what was paid."""
+    """Check the stock holds, their deadlines, and the payments."""
     found = dict(cursor.execute("SELECT log_index, ends_at FROM holds"))
     known = {_index(name): order for name, order in book.orders.known.items()}
     expected = {
@@ -225,7 +225,7 @@ def _check_held(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
 
 
 def check_orders(book: ShardBook, cursor: Any, tally: Tally) -> None:
-    """Orders in the order begun, each with its own lines, which its total adds up."""
+    """Check the orders and their lines, and that each total adds up."""
     lines: dict[int, list[tuple[str, int, int | None]]] = defaultdict(list)
     for index, item, quantity, price in cursor.execute(
         "SELECT log_index, item, quantity, price FROM order_lines ORDER BY position"
@@ -260,7 +260,7 @@ def check_orders(book: ShardBook, cursor: Any, tally: Tally) -> None:
 
 
 def check_events(book: ShardBook, cursor: Any, tally: Tally) -> None:
-    """What has become of orders, one event after the other."""
+    """Check that the order events match the model's, in order."""
     found = cursor.execute(
         "SELECT number, order_index, at, what, by, note, status, delivery, tracking"
         " FROM order_events ORDER BY number"
@@ -279,7 +279,7 @@ def check_events(book: ShardBook, cursor: Any, tally: Tally) -> None:
 
 
 def check_places(book: InventoryBook, cursor: Any, tally: Tally) -> None:
-    """The feed: each event of each shard in one place, in its shard's order."""
+    """Check that the order feed lists each shard's events once and in order."""
     found: list[tuple[str, int]] = []
     for place, group_id, event, count in cursor.execute(
         "SELECT place, group_id, event, count FROM places ORDER BY place"
@@ -302,7 +302,7 @@ def check_places(book: InventoryBook, cursor: Any, tally: Tally) -> None:
 
 
 def _rows(cursor: Any, sql: str) -> list[dict[str, Any]]:
-    """Rows by the names of their columns, some of which may not be there yet."""
+    """Return rows as dicts, because older format versions lack some columns."""
     cursor.execute(sql)
     names = [column[0] for column in cursor.description]
     return [dict(zip(names, row, strict=True)) for row in cursor.fetchall()]
@@ -317,11 +317,11 @@ def _order(row: dict[str, Any], lines: list[tuple[str, int, int | None]]) -> _Or
 
 
 _Order = tuple[str, str, str | None, list[Any], tuple[Any, ...], tuple[Any, ...]]
-"""Id, user, key, lines; total, number, shipping, tax; and what has become of it."""
+"""An order's id, user, key, lines, amounts (total, number, shipping, tax) and state."""
 
 
 def _expected(name: str, order: OrderBook) -> _Order:
-    """An order's row, as its book says; lines have no prices while it is pending."""
+    """Return the row that the model predicts. Pending orders have no prices."""
     rest = order.status, order.delivery, order.tracking, order.changes
     taken = order.bought
     if taken is None:
@@ -332,7 +332,7 @@ def _expected(name: str, order: OrderBook) -> _Order:
 
 
 def _status(status: str) -> str | None:
-    """As tables have it: an order that is placed has nothing more to say."""
+    """Convert a status to its stored form, in which ``placed`` is NULL."""
     return None if status == "placed" else status
 
 

@@ -1,4 +1,4 @@
-"""The one true history of one group, as far as anybody has shown it."""
+"""The checkers' own record of everything that one group has committed."""
 
 from __future__ import annotations
 
@@ -15,16 +15,17 @@ if TYPE_CHECKING:
 
 @dataclass
 class Truth:
-    """What a group's replicas have held for committed, and what came of it.
+    """The committed entries and table digests observed on any replica of a group.
 
-    :ivar committed: term and command of each committed entry, by index.
-    :ivar admitted: the files that entries have let in, by replica: they count as soon
-        as such an entry is committed, before their replicas know.
-    :ivar upgrades: the versions that entries have raised the group's to, by index.
-    :ivar applied_index: through which somebody has applied.
-    :ivar roster: the last one that is committed, if any.
-    :ivar led_term: the greatest term that had a leader.
-    :ivar digests: of the tables after an index, with who was seen to have it first.
+    :ivar committed: the term and command of each committed entry, by index.
+    :ivar admitted: the id of each replica's most recently admitted file. A file counts
+        as soon as its admission is committed, even before its replica knows.
+    :ivar upgrades: the new format version of each upgrade entry, by index.
+    :ivar applied_index: the highest index that any replica has applied.
+    :ivar configuration: the last committed cluster configuration, if any.
+    :ivar led_term: the highest term that has had a leader.
+    :ivar digests: for each index, the first replica seen with a digest, and that
+        digest.
     """
 
     group: Group
@@ -38,14 +39,15 @@ class Truth:
     roster: Roster | None = None
 
     def version(self, index: int) -> int:
-        """Return the version that the group speaks at an index."""
+        """Return the group's format version at an index."""
         raised = [version for at, version in self.upgrades.items() if at < index]
         return max(raised, default=versions.FIRST)
 
     def commit(self, name: str, index: int, term: int, command: bytes) -> bool:
-        """Note an entry that ``name`` holds for committed; say whether it is new.
+        """Record an entry that replica ``name`` has committed. Return whether it is
+        new.
 
-        :raises Incorrect: another was committed there.
+        :raises GuaranteeViolation: a different entry was committed at that index.
         """
         found = (term, command)
         known = self.committed.get(index)
@@ -73,9 +75,9 @@ class Truth:
         return known is None
 
     def digest(self, name: str, index: int, value: str) -> None:
-        """Note the digest of the tables of ``name`` after ``index``.
+        """Record the digest of the tables of replica ``name`` after ``index``.
 
-        :raises Incorrect: another replica's was another.
+        :raises GuaranteeViolation: another replica had a different digest there.
         """
         who, known = self.digests.setdefault(index, (name, value))
         self.tally.require(

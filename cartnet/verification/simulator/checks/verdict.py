@@ -1,4 +1,4 @@
-"""Everything that is looked at: at each step, and once all is quiet."""
+"""Runs all checks on a simulated cluster, after each step and at the end."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 
 class Checks:
-    """The checkers of one cluster, each group's its own."""
+    """Creates the checkers for each group and connects them to a cluster."""
 
     def __init__(self, cluster: SimulatedCluster, tally: Tally) -> None:
         self._cluster = cluster
@@ -66,15 +66,15 @@ class Checks:
                 self._watch_disk(group, name)
 
     def follow(self, history: History) -> None:
-        """Note when entries of the inventory take effect among customers' calls."""
+        """Record when inventory entries take effect relative to ``history``."""
         self._moments = Moments(self._truths["it"], history)
 
     def started(self, replica: Replica) -> None:
-        """Look at what a replica's calls will ask for; it is about to start."""
+        """Instrument a replica that is about to start."""
         self._requests[replica.group.name].watch(replica)
 
     def stopped(self, replica: Replica) -> None:
-        """Look at a replica that has stopped by itself, for its disk."""
+        """Check a replica that has stopped itself because of its disk."""
         self._files[replica.group.name].stopped(
             replica.name,
             self._cluster.world.hosts[replica.name].disk,
@@ -82,7 +82,7 @@ class Checks:
         )
 
     def stepped(self, replica: Replica) -> None:
-        """Look at a replica that has just done something."""
+        """Check a replica after one of its steps."""
         raft = replica.raft
         if raft is not None and not replica.failed.called:
             self._consensus[replica.group.name].stepped(replica.name, raft)
@@ -95,7 +95,7 @@ class Checks:
                 self._check_behind(replica.name, raft)
 
     def _check_behind(self, name: str, raft: Raft) -> None:
-        """What a version has changed is for those who speak it."""
+        """Check that an old release never commits an unsupported upgrade."""
         truth = self._truths[self._cluster.topology.group_of(name).name]
         assert self._cluster.former is not None
         newest = self._cluster.former.newest_version
@@ -123,10 +123,10 @@ class Checks:
 
         disk.written = written
 
-    # --- Once all is quiet -----------------------------------------------------------
+    # --- After all faults are healed -------------------------------------------------
 
     def unsettled(self) -> str | None:
-        """What is not as it will be for good; None once all is."""
+        """Describe what has not converged yet, or return None if everything has."""
         for group in self._cluster.topology.groups:
             states = {}
             for name in group.names:
@@ -147,9 +147,9 @@ class Checks:
         return None
 
     def check_all(self, crowd: Crowd) -> None:
-        """Look at everything: logs, what customers saw, and all replicas' tables.
+        """Check the logs, the customers' responses and the tables of all replicas.
 
-        :raises Incorrect: a guarantee was broken.
+        :raises GuaranteeViolation: a check failed.
         """
         replayed, inventory, shards = self.check_logs(crowd)
         order_history.check_places(shards, inventory, self._tally)
@@ -167,10 +167,11 @@ class Checks:
     def check_logs(
         self, crowd: Crowd
     ) -> tuple[dict[str, Any], InventoryBook, Collection[ShardBook]]:
-        """Look at the logs, and at what customers saw: at any moment.
+        """Check the logs and the customers' responses. The cluster need not be idle.
 
-        :return: each group's tables, after all that is in its log, and the books.
-        :raises Incorrect: a guarantee was broken.
+        :return: a cursor on each group's replayed tables, the inventory's model and the
+            shards' models.
+        :raises GuaranteeViolation: a check failed.
         """
         directory, inventory = DirectoryBook(), InventoryBook()
         shards = {group.name: ShardBook() for group in self._cluster.topology.shards}
@@ -202,7 +203,7 @@ class Checks:
         return replayed, inventory, shards.values()
 
     def _replay(self, truth: Truth, book: tables.Book) -> Any:
-        """Replay a log through the product's machine, its book beside it."""
+        """Replay a log through the state machine and the model, comparing each step."""
 
         def applied(cursor: Any, index: int, command: bytes) -> None:
             book.version = truth.version(index)
@@ -212,7 +213,9 @@ class Checks:
         return replay(truth, self._tally, applied)
 
     def _check_tables(self, group: Group, replayed: Any) -> None:
-        """The rows themselves: digests could be wrong in the same way everywhere."""
+        """Compare rows with the replay, since digests could all be wrong in the same
+        way.
+        """
         names = [
             row[0]
             for row in replayed.execute(
@@ -259,7 +262,7 @@ class Checks:
                     book.at(revision),
                 )
         for operation in crowd.history.operations:
-            # An import says a revision, and no items.
+            # The response to an import has a revision but no items.
             if operation.ending == "ok" and {"revision", "items"} <= {
                 *operation.answer
             }:
@@ -275,7 +278,7 @@ class Checks:
                 )
 
     def _check_placed(self, book: ShardBook, inventory: InventoryBook) -> None:
-        """What a shard has placed is what the inventory has taken for it."""
+        """Check that a shard's placed orders match the inventory's allocations."""
         require = self._tally.require
         for number, order in book.orders.known.items():
             group_id, _, digits = number.rpartition("-")

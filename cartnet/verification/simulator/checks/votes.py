@@ -1,4 +1,4 @@
-"""Votes, as they are heard: one a term, and on the voter's disk before it is said."""
+"""Checks votes on the network: one per term, and on disk before it is sent."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _MARK = b'"request_vote'
 
 
 class Votes:
-    """Listens to one group."""
+    """Checks the vote messages between the members of one group."""
 
     def __init__(self, group: Group, files: Files, tally: Tally) -> None:
         self._is_ours = group.could_name
@@ -25,9 +25,9 @@ class Votes:
         self._given: dict[tuple[str, int], str] = {}
 
     def hear(self, source: str, target: str, data: bytes) -> None:
-        """Something has arrived; of what comes in pieces nothing is understood.
+        """Check the votes in delivered data. Lines split across deliveries are skipped.
 
-        :raises Incorrect: it tells of a vote that must not be.
+        :raises GuaranteeViolation: a vote is a second vote or is not on disk.
         """
         if _MARK not in data or not (self._is_ours(source) and self._is_ours(target)):
             return

@@ -1,17 +1,17 @@
-"""What is done to a simulated cluster, and undone.
+"""Fault injection for a simulated cluster.
 
 Read in this order::
 
-    nemesis.py     draws the next fault, or relief, and ends everything
-    victims.py     whom it may strike without losing a majority of disks
-    hooks.py       what was added at disks and hosts, to be taken off again
-    processes.py   crashes, at chosen points too; hangs
-    failpoints.py  named moments at which a process dies
-    links.py       cuts, resets, delays, and connections that die at one end
-    frames.py      lines altered, cut short, or too long
-    replays.py     old messages that arrive once more
-    disks.py       slow, stalled, full, failing, wiped, old and damaged ones
-    clocks.py      wall clocks that jump
-    members.py     replicas that are added and removed
-    rollout.py     the upgrade from another release, with its mishaps
+    nemesis.py     picks the next fault or repair, and heals everything at the end
+    victims.py     picks target replicas without losing a majority of disks
+    hooks.py       tracks hooks on disks and hosts, so that they can be removed
+    processes.py   crashes and pauses
+    failpoints.py  named points at which a process is killed
+    links.py       partitions, resets, delays and half-open connections
+    frames.py      corrupt, truncated and oversized lines
+    replays.py     duplicated and replayed Raft messages
+    disks.py       slow, stalled, full, failing, wiped, outdated and corrupt disks
+    clocks.py      wall clock jumps
+    members.py     adding and removing replicas
+    rollout.py     a rolling upgrade from an older release
 """

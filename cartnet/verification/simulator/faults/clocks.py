@@ -1,4 +1,4 @@
-"""Faults of wall clocks; how fast monotonic ones go is an option of a whole run."""
+"""Wall clock faults. Monotonic clock drift is an option of the whole run instead."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ JUMP_SECONDS_MAX: Final = 3600
 
 
 class Clocks:
-    """Each says whether it could strike."""
+    """Injects wall clock faults. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims) -> None:
         self._victims = victims
@@ -20,7 +20,7 @@ class Clocks:
         self._healed = 0
 
     def jump(self) -> bool:
-        """A wall clock is set, by up to an hour; everybody's at times."""
+        """Shift one wall clock, or sometimes all of them, by up to an hour."""
         jump = self._random.uniform(-JUMP_SECONDS_MAX, JUMP_SECONDS_MAX)
         everybody = self._random.random() < 0.2
         names = self._victims.names if everybody else [self._victims.any()]
@@ -29,7 +29,7 @@ class Clocks:
         return True
 
     def strobe(self) -> bool:
-        """A wall clock jumps there and back, again and again for some seconds."""
+        """Make one wall clock jump back and forth repeatedly for a few seconds."""
         host = self._cluster.world.hosts[self._victims.any()]
         jump = self._random.uniform(-JUMP_SECONDS_MAX, JUMP_SECONDS_MAX)
         pause = self._random.choice((0.003, 0.05, 0.4))
@@ -44,7 +44,7 @@ class Clocks:
         return True
 
     def heal(self) -> None:
-        """Set all of them right."""
+        """Reset all wall clocks to the true time."""
         self._healed += 1
         for name in self._cluster.topology.names:
             self._cluster.world.hosts[name].wall_offset = 0.0

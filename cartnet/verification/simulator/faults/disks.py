@@ -1,4 +1,4 @@
-"""Faults of disks."""
+"""Disk faults."""
 
 from __future__ import annotations
 
@@ -18,13 +18,14 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 SYNC_SECONDS_MAX: Final = 1.0
-"""In which there is a sync that can fail, where anybody writes."""
+"""How long to wait for a sync to fail. Under write load, one occurs within this time.
+"""
 
 WRITES: Final = ("INSERT", "UPDATE", "DELETE", "COMMIT")
 
 
 class Disks:
-    """Each says whether it could strike."""
+    """Injects disk faults. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, usual: Speed, tally: Tally) -> None:
         self._victims = victims
@@ -36,20 +37,20 @@ class Disks:
         self._hooks = Hooks()
 
     def slow(self) -> bool:
-        """Syncs take up to hundreds of times as long as usual."""
+        """Make one disk's syncs take up to hundreds of times longer than usual."""
         name = self._victims.any()
         speed = Speed(job=0.001, sync=self._random.choice((0.01, 0.05, 0.3)))
         self._cluster.world.hosts[name].disk.speed = speed
         return True
 
     def stall(self) -> bool:
-        """No sync ends for some seconds, rather a leader's."""
+        """Block all syncs on one disk for a few seconds, preferably a leader's."""
         name = self._victims.leader() or self._victims.any()
         self._cluster.world.hosts[name].disk.stall(self._random.uniform(0.5, 6))
         return True
 
     def full(self) -> bool:
-        """Nothing more can be written until there is room again."""
+        """Fail every write to one disk until :meth:`repair` is called."""
 
         def before(sql: str) -> None:
             if sql.startswith(WRITES):
@@ -60,7 +61,7 @@ class Disks:
         return True
 
     def write_error(self) -> bool:
-        """One write, or sync, that comes soon fails."""
+        """Fail one of the next few writes or commits on one disk."""
         disk = self._cluster.world.hosts[self._victims.any()].disk
         left = self._random.randrange(20)
 
@@ -75,8 +76,10 @@ class Disks:
         return True
 
     def sync_error(self) -> bool:
-        """A sync fails, though what it was to make safe can be read: its process must
-        write nothing more, and the file is lost with it."""
+        """Fail a sync after its data has become readable.
+
+        The process must not write anything afterwards, and the file counts as lost.
+        """
         name = self._victims.spare()
         if name is None:
             return False
@@ -107,7 +110,7 @@ class Disks:
             raise SyncFailed("a sync has failed: disk I/O error")
 
         disk.after[after] = None
-        # Before anybody else loses a file.
+        # Let the sync fail now, before another fault destroys a second file.
         self._cluster.run_for(SYNC_SECONDS_MAX)
         if after not in disk.after:
             return True
@@ -115,9 +118,11 @@ class Disks:
         return False
 
     def tear(self) -> bool:
-        """A power cut takes what is not synced, or only the end of that; at times it
-        comes in a sync that takes long, with all that it was to make safe, and to all
-        of a group at once."""
+        """Schedule a power cut that loses all or the last part of the unsynced writes.
+
+        Sometimes it interrupts a stalled sync, and sometimes it hits a whole group at
+        once.
+        """
         name = self._victims.running()
         if name is None:
             return False
@@ -144,8 +149,7 @@ class Disks:
         self._cluster.world.clock.callLater(seconds, cut)
 
     def wipe(self) -> bool:
-        """Cut the power of as many replicas as may be lost, and lose all that their
-        disks have."""
+        """Cut the power to up to a minority of a group and erase their disks."""
         names = self._victims.spares()
         self._cluster.kill(*names, power_lost=True)
         for name in names:
@@ -153,8 +157,9 @@ class Disks:
         return bool(names)
 
     def old_copy(self) -> bool:
-        """Put a copy in place of a replica's disk: the one that was made some seconds
-        ago, or one from before other faults."""
+        """Roll a replica's disk back to a copy from seconds ago or from an earlier
+        fault.
+        """
         name = self._victims.spare()
         if name is None:
             return False
@@ -172,8 +177,7 @@ class Disks:
         return True
 
     def flip(self) -> bool:
-        """Change one bit, wherever it is, behind SQLite's back; on as many replicas as
-        may be lost."""
+        """Flip one random bit in the files of up to a minority of a group."""
         names = self._victims.spares()
         self._cluster.kill(*names)
         flipped = [self._flip(self._cluster.world.hosts[name].disk) for name in names]
@@ -183,7 +187,8 @@ class Disks:
         ((path, image),) = disk.copy().items()
         if not image:
             return False
-        # Storage's own rows are few, and small: by chance alone they would be spared.
+        # The storage layer's own rows are so small that a uniform choice would miss
+        # them.
         own, places = _own_rows(image), range(len(image))
         if own and self._random.random() < 0.5:
             places = self._random.choice(own)
@@ -193,7 +198,7 @@ class Disks:
         return True
 
     def mend(self) -> None:
-        """End what goes on: what is lost, old or damaged stays so."""
+        """End all ongoing disk faults. Damage to files is not undone."""
         for name in self._cluster.topology.names:
             disk = self._cluster.world.hosts[name].disk
             disk.speed = self._usual
@@ -203,7 +208,7 @@ class Disks:
 
 
 def _own_rows(image: bytes) -> list[range]:
-    """Where a database has rows of storage's own tables, each table's apart."""
+    """Return the byte range of the rows of each of the storage layer's own tables."""
     connection = sqlite3.connect(":memory:")
     try:
         connection.deserialize(image)
@@ -211,13 +216,13 @@ def _own_rows(image: bytes) -> list[range]:
         tables = connection.execute("SELECT name, rootpage FROM sqlite_master")
         pages = [page for name, page in tables if name in OWN_TABLES]
     except (sqlite3.Error, UnicodeDecodeError):
-        return []  # It is damaged already.
+        return []  # The database is already corrupt.
     finally:
         connection.close()
     places = []
     for page in pages:
         start, end = (page - 1) * size, page * size
-        # A page's cells lie at its end, from the offset at its sixth byte on.
+        # A page's cells lie at its end. Bytes 5 and 6 of its header give their offset.
         cells = int.from_bytes(image[start + 5 : start + 7])
         places.append(range(start + cells, end))
     return [each for each in places if each]

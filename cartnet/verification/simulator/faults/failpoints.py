@@ -1,7 +1,7 @@
-"""Named moments at which a process can die, each just before something or after it.
+"""Named points at which a process is killed, just before or after an action.
 
-They are told from outside, by the SQL statements that a replica runs and by the
-lines that it writes: the product has no hooks for them.
+The points are recognised from the SQL statements that a replica runs and the lines that
+it sends, so production code needs no hooks for them.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ STATEMENTS: Final = {
     "deleting refused orders": "DELETE FROM orders ",
     "writing what is finished": "INSERT INTO finished_orders (",
 }
-"""What they do, by what the statement begins with."""
+"""The SQL statement prefix that identifies each storage action."""
 
 _TERM: Final = "writing a term or vote"
 _NO_TERM: Final = "writing what is committed and applied"
@@ -82,14 +82,14 @@ LINES: Final = {
     "a cart": rb'\{"id":\d+,"ok":\{"version":',
     "an event of the inventory": rb'\{"id":\d+,"event":\{"revision":',
 }
-"""What is written, by how a line begins."""
+"""A pattern for the start of the line that identifies each kind of message."""
 
 
 @dataclass(frozen=True)
 class Failpoint:
-    """One moment.
+    """A point just before or just after an action.
 
-    :ivar what: a key of :data:`STATEMENTS` or of :data:`LINES`.
+    :ivar action: a key of :data:`STATEMENTS` or of :data:`LINES`.
     """
 
     when: When
@@ -109,9 +109,9 @@ FAILPOINTS: Final = (
 
 
 class Failpoints:
-    """Arms points: the first of the replicas to come to one dies there.
+    """Arms one failpoint at a time. The first replica to reach it is killed.
 
-    :ivar armed: the one that nobody has come to yet, if there is one.
+    :ivar armed: the failpoint that is waiting to be reached, if any.
     """
 
     def __init__(
@@ -125,7 +125,7 @@ class Failpoints:
         self.armed: Failpoint | None = None
 
     def strike(self) -> bool:
-        """Arm a point, for one replica or for whichever comes to it first."""
+        """Arm a random failpoint, for one replica or for all target replicas."""
         point = self._victims.random.choice(FAILPOINTS)
         name = self._victims.running()
         if name is None:
@@ -135,7 +135,7 @@ class Failpoints:
         return True
 
     def arm(self, point: Failpoint, names: Iterable[str]) -> None:
-        """Have the first of these replicas that comes to a point die there."""
+        """Kill the first of the named replicas that reaches ``point``."""
         self.disarm()
         self.armed = point
         for name in names:
@@ -147,7 +147,7 @@ class Failpoints:
                 self._arm_line(point, name)
 
     def disarm(self) -> None:
-        """Forget the point that nobody has come to."""
+        """Remove the armed failpoint, if any."""
         self._hooks.clear()
         self.armed = None
 
@@ -188,7 +188,7 @@ class Failpoints:
         return True
 
     def _has_new_term(self, name: str) -> bool:
-        """Whether a replica's term or vote is not in its file yet."""
+        """Return whether a replica's current term or vote is not yet in its file."""
         replica = self._cluster.replicas.get(name)
         raft = replica.raft if replica is not None else None
         if raft is None:

@@ -1,8 +1,8 @@
-"""Lines that do not arrive as they were sent: altered, cut short, or much too long.
+"""Faults that corrupt, truncate or lengthen the lines on a connection.
 
-TCP's checksum keeps nearly all of this away from processes, and nothing else looks at a
-line but its JSON: a byte that turns one valid line into another is nobody's to notice,
-here as in the product. So what is put in place of a byte here is what no JSON holds.
+In production, TCP's checksum catches nearly all corruption, and JSON parsing is the
+only other check. Corruption that turns one valid line into another cannot be detected,
+so these faults only insert bytes that are invalid in JSON.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 UNFIT: Final = tuple(bytes([code]) for code in range(0x20) if code not in b"\t\n\r")
-"""In no JSON, neither within a string nor without."""
+"""Bytes that are invalid anywhere in JSON, inside or outside a string."""
 
 
 class Frames:
-    """Faults of one write to a connection; each says whether it could strike."""
+    """Damages single writes. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, tally: Tally) -> None:
         self._victims = victims
@@ -32,7 +32,7 @@ class Frames:
         self._tally = tally
 
     def corrupt(self) -> bool:
-        """Another byte in place of one."""
+        """Replace one byte of a write with an invalid byte."""
 
         def spoil(end: Transport, data: bytes) -> bytes:
             self._tally.reached["a line arrived corrupt"] += 1
@@ -42,14 +42,14 @@ class Frames:
         return self._arm(spoil)
 
     def cut_short(self) -> bool:
-        """The rest of a write never comes; the connection ends with it, or goes on."""
+        """Drop the end of a write, and sometimes also break the connection."""
         breaks = self._random.random() < 0.5
 
         def spoil(end: Transport, data: bytes) -> bytes:
             self._tally.reached["a line arrived cut short"] += 1
             place = self._random.randrange(1, max(2, len(data)))
             if data[place - 1 : place] == b"\n":
-                place -= 1  # Whole lines alone would be lost, as no stream does it.
+                place -= 1  # Cut mid-line: a real stream never loses only whole lines.
             if breaks:
                 self._network.clock.callLater(0, end.break_off)
             return data[:place]
@@ -57,7 +57,7 @@ class Frames:
         return self._arm(spoil)
 
     def too_long(self) -> bool:
-        """A line longer than permitted comes before the others."""
+        """Insert a line that exceeds the length limit before a write."""
 
         def spoil(end: Transport, data: bytes) -> bytes:
             self._tally.reached["a line arrived too long"] += 1
@@ -68,7 +68,7 @@ class Frames:
     def _arm(
         self, spoil: Callable[[Transport, bytes], bytes], most: int | None = None
     ) -> bool:
-        """Have it done to the next write on some connections of a replica."""
+        """Apply ``tamper`` to the next write on some of a replica's connections."""
         ends = [
             self._random.choice((end, end.other))
             for end in self._network.ends(self._victims.any())
@@ -79,6 +79,6 @@ class Frames:
         return bool(ends)
 
     def disarm(self) -> None:
-        """Forget those that nobody has written to."""
+        """Cancel the damage on connections that have not been written to yet."""
         for end in self._network.ends():
             end.spoil = None

@@ -1,4 +1,4 @@
-"""Hooks that a fault has added, at disks and at the network."""
+"""Tracks the hooks that a fault has added to disks and hosts."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ T = TypeVar("T")
 
 
 class Hooks:
-    """Whoever adds hooks takes off those, and no other's."""
+    """The hooks that one fault has added, so that it can remove exactly those."""
 
     def __init__(self) -> None:
         self._added: list[tuple[dict[Any, None], Any]] = []
 
     def add(self, hooks: dict[T, None], hook: T) -> None:
-        """Add ``hook`` to those of a disk or a host."""
+        """Add ``hook`` to the hook set of a disk or host."""
         hooks[hook] = None
         self._added.append((hooks, hook))
 
     def clear(self) -> None:
-        """Take off all that have not done so themselves."""
+        """Remove every added hook that has not already removed itself."""
         for hooks, hook in self._added:
             hooks.pop(hook, None)
         self._added.clear()

@@ -1,4 +1,4 @@
-"""Faults of the network."""
+"""Network faults."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.faults.victims import Victims
 
 CHOSEN: Final = 0.6
-"""The share of links that one fault is done to."""
+"""The fraction of links that a single fault affects."""
 
 MESSAGE: Final = b'{"type":'
-"""What messages between members begin with, and nothing else does."""
+"""The prefix of Raft messages between members. No other line starts with it."""
 
 
 class Links:
-    """Cuts, resets and delays; each says whether it could strike."""
+    """Injects network faults. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, customers: Sequence[str]) -> None:
         self._victims = victims
@@ -27,14 +27,14 @@ class Links:
         self._customers = customers
 
     def partition(self) -> bool:
-        """Two sides that do not hear each other, of all replicas or of a group."""
+        """Split the target replicas into two sides that cannot reach each other."""
         names = self._victims.names
         side = [name for name in names if self._random.random() < 0.4]
         self._network.partition(side, [each for each in names if each not in side])
         return 0 < len(side) < len(names)
 
     def one_way_cut(self) -> bool:
-        """One is heard by nobody, or hears nobody."""
+        """Block either all outgoing or all incoming traffic of one replica."""
         name = self._victims.any()
         others = [each for each in self._victims.names if each != name]
         if self._random.random() < 0.5:
@@ -44,7 +44,7 @@ class Links:
         return bool(others)
 
     def partial_cut(self) -> bool:
-        """Two members do not hear each other; all others hear both."""
+        """Disconnect two members from each other, but not from the others."""
         group = self._random.choice(self._victims.groups)
         if len(group.members) < 2:
             return False
@@ -53,15 +53,17 @@ class Links:
         return True
 
     def bridge(self) -> bool:
-        """Two halves of a group that do not hear each other; one member hears both."""
+        """Split a group into two halves, with one member that can still reach both."""
         names = self._shuffled_group()
         half = len(names) // 2
         self._network.partition(names[:half], names[half + 1 :])
         return half > 0 and len(names) > half + 1
 
     def ring(self) -> bool:
-        """Each member hears its neighbours in a circle alone: a majority, in five, and
-        no two the same."""
+        """Arrange a group in a ring in which each member reaches only its neighbours.
+
+        In a group of five, every member then sees a different majority.
+        """
         names = self._shuffled_group()
         count = len(names)
         for at, one in enumerate(names):
@@ -74,9 +76,9 @@ class Links:
         return self._random.sample(group.names, len(group.names))
 
     def lossy_link(self) -> bool:
-        """Messages between a group's members get lost, one here and one there.
+        """Drop random Raft messages between a group's members.
 
-        Raft is told that they may, and repeats itself; nothing else is lost so.
+        Raft tolerates lost messages and retransmits. Other traffic is not dropped.
         """
         group = self._random.choice(self._victims.groups)
         loss = self._random.choice((0.02, 0.1, 0.3))
@@ -91,14 +93,14 @@ class Links:
         return bool(links)
 
     def client_cut(self) -> bool:
-        """Some customers reach some replicas no longer."""
+        """Disconnect some customers from some replicas."""
         customers = [each for each in self._customers if self._random.random() < 0.5]
         names = [name for name in self._victims.names if self._random.random() < 0.5]
         self._network.partition(customers, names)
         return bool(customers and names)
 
     def group_cut(self) -> bool:
-        """One group does not reach another, as a whole."""
+        """Disconnect one whole group from another."""
         if len(self._cluster.topology.groups) < 2:
             return False
         one = self._random.choice(self._victims.groups)
@@ -107,7 +109,7 @@ class Links:
         return True
 
     def reset(self) -> bool:
-        """Some connections break: what was under way on them is lost."""
+        """Reset some of a replica's connections, losing the data in flight."""
         ends = self._network.ends(self._victims.any())
         for end in ends:
             if self._random.random() < 0.5:
@@ -115,8 +117,10 @@ class Links:
         return bool(ends)
 
     def late_connection(self) -> bool:
-        """Connections die at one end alone; the other still gets, later than what new
-        connections bring, what was under way."""
+        """Close a replica's connections on its side only.
+
+        The peer notices late, possibly after the replica has already reconnected.
+        """
         name = self._victims.any()
         ends = self._network.ends(name)
         for end in ends:
@@ -127,10 +131,10 @@ class Links:
         return bool(ends)
 
     def slow_link(self) -> bool:
-        """Some ways take long, and as long as they like.
+        """Add long, random delays to some of a replica's links.
 
-        A leader that hears of its followers late, and of its successor too, is the one
-        that might answer what it should not.
+        Leaders are preferred: one that learns late about its successor is the most
+        likely to give a stale response.
         """
         name = self._victims.any()
         if self._random.random() < 0.5:

@@ -1,4 +1,4 @@
-"""An operator who adds and removes replicas, at the worst moments."""
+"""Adds and removes replicas at the most awkward moments."""
 
 from __future__ import annotations
 
@@ -16,14 +16,17 @@ MEMBERS_MAX: Final = 5
 PLACES_MAX: Final = 12
 
 CHANGES: Final = 0.7
-"""How often a change goes with a fault or a relief."""
+"""The probability that a nemesis step also changes a group's members."""
 
 ELECTION_SECONDS_MAX: Final = 2.0
-"""How long a change waits for the moment at which somebody wins."""
+"""How long a change waits for a new leader to be elected."""
 
 
 class Changes:
-    """Asks whoever believes to lead, and leaves most configurations outdated."""
+    """Sends membership changes to any replica that believes it is the leader.
+
+    Most hosts' configuration files are deliberately left out of date.
+    """
 
     def __init__(
         self, victims: Victims, tally: Tally, told: Callable[[str], None]
@@ -35,7 +38,7 @@ class Changes:
         self._told = told
 
     def strike(self) -> None:
-        """Change the members of a group, perhaps."""
+        """Change a random group's members, with ``CHANGE_PROBABILITY``."""
         if self._random.random() >= CHANGES:
             return
         group = self._random.choice(self._victims.groups).name
@@ -45,14 +48,15 @@ class Changes:
         if leader is None:
             return
         match self._random.randrange(8):
-            case 0:  # Two at once.
+            case 0:  # Two concurrent changes.
                 self._change(group, leader)
                 self._change(group, leader)
-            case 1:  # One that only its leader has, and another of the next leader.
+            # A change that only an isolated leader has, then one by its successor.
+            case 1:
                 self._cut_off(group, leader)
                 self._change(group, leader)
                 self._change_at_election(group, leader)
-            case 2:  # One that is on some disks.
+            case 2:  # A change that reaches only some disks before the leader dies.
                 self._change(group, leader)
                 self._cluster.run_for(self._random.expovariate(200))
                 if leader in self._cluster.replicas:
@@ -64,7 +68,7 @@ class Changes:
                 self._change(group, leader)
 
     def _leader(self, group: str, but: str | None = None) -> str | None:
-        """One that has won an election, and could hear a request."""
+        """Name a replica that has won an election and can receive a request."""
         for name, replica in self._cluster.replicas.items():
             if (
                 replica.group.name == group
@@ -116,14 +120,17 @@ class Changes:
         asked.addCallbacks(done, lambda failure: failure.trap(Refused))
 
     def _retire(self, group: str) -> None:
-        """Stop the removed for good, once no process needs them to find the others."""
+        """Stop removed replicas, once no process needs them to discover the others."""
         for name in self._cluster.topology.group(group).names:
             if all(book.is_removed(name) for book in self._cluster.books.values()):
                 self._told(f"{name} is stopped for good")
                 self._cluster.retire(name)
 
     def unfinished(self) -> str | None:
-        """Go on until the replicas that are left are the members; say which is none."""
+        """Push the pending changes forward, and describe the first unfinished one.
+
+        :return: None once every remaining replica is a voter that has fully joined.
+        """
         cluster = self._cluster
         for group in cluster.topology.groups:
             self._retire(group.name)

@@ -1,4 +1,4 @@
-"""Draws what is done to a cluster next."""
+"""Chooses the next fault to inject into a simulated cluster."""
 
 from __future__ import annotations
 
@@ -23,14 +23,18 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 RELIEF: Final = 0.4
-"""How often something is mended instead: else soon nothing would be left to strike."""
+"""The probability of a repair instead of a fault. Without repairs, everything would
+soon be down.
+"""
 
 
 class Nemesis:
-    """Strikes between two runs of the clock, never within a step of a replica.
+    """Injects random faults and repairs, like the nemesis in Jepsen.
 
-    :ivar told: told what it does.
-    :ivar changes: of members, where the run has any.
+    It acts only while the simulated clock is stopped, never during a replica's step.
+
+    :param record: called with a description of each action.
+    :ivar member_changes: adds and removes members, if the run enables that.
     """
 
     def __init__(
@@ -97,13 +101,13 @@ class Nemesis:
         }
         self._replays: Replays | None = None
         if "replay" in options.faults:
-            # It costs: every message is looked at.
+            # Create it only when needed, because it inspects every message.
             self._replays = Replays(victims)
             kinds["replay"] = self._replays.replay
         self._kinds = {kind: kinds[kind] for kind in options.faults}
 
     def strike(self) -> None:
-        """Do something, or mend something."""
+        """Inject one fault or repair one."""
         if self.changes is not None:
             self.changes.strike()
         if self._random.random() < RELIEF or not self._kinds:
@@ -132,7 +136,7 @@ class Nemesis:
                 self._cluster.start(name)
 
     def heal(self) -> None:
-        """End every fault, and start whoever is not running."""
+        """End all faults and start every replica that is not running."""
         self._told("all is healed")
         self._processes.disarm()
         self._failpoints.disarm()

@@ -1,4 +1,4 @@
-"""Crashes, at any moment and at chosen points, and processes that hang."""
+"""Process faults: crashes at random or chosen points, and pauses."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ if TYPE_CHECKING:
 
 STATEMENTS_MAX: Final = 60
 MESSAGES_MAX: Final = 30
-"""A crash point lies at most so many statements or messages ahead."""
+"""A crash is scheduled at most this many SQL statements or messages ahead."""
 
 STEPS: Final = (b"begin_checkout", b'"take"', b'"taken"', b"finish_checkout")
-"""Marks of what is written about a checkout: requests, entries and answers."""
+"""Byte strings that identify the requests, log entries and responses of a checkout."""
 
 HANG_SECONDS: Final = (0.05, 0.3, 1.0, 3.0, 20.0, 60.0)
 
 
 class Processes:
-    """Faults of processes; each says whether it could strike."""
+    """Injects process faults. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, tally: Tally) -> None:
         self._victims = victims
@@ -52,7 +52,7 @@ class Processes:
         return name is not None
 
     def crash_all(self) -> bool:
-        """All of one group at once."""
+        """Crash all members of one group at once."""
         group = self._random.choice(self._victims.groups)
         running = [name for name in group.names if name in self._cluster.replicas]
         for name in running:
@@ -60,7 +60,7 @@ class Processes:
         return bool(running)
 
     def power_cut(self) -> bool:
-        """Everywhere at once; all come back together, or one by one."""
+        """Cut the power to all target replicas. They restart together or one by one."""
         names = [name for name in self._victims.names if name in self._cluster.replicas]
         self._cluster.kill(*names, power_lost=True)
         if names and self._random.random() < 0.5:
@@ -70,7 +70,7 @@ class Processes:
     # --- At chosen points ------------------------------------------------------------
 
     def crash_at_statement(self) -> bool:
-        """Before the n-th SQL statement from now: inside a transaction, or a start."""
+        """Crash a replica before one of its next few SQL statements."""
         name = self._victims.running()
         if name is None:
             return False
@@ -85,7 +85,7 @@ class Processes:
         return True
 
     def crash_before(self, name: str, is_it: Callable[[str], bool]) -> None:
-        """Before the first SQL statement of which that holds."""
+        """Crash a replica before the first SQL statement that satisfies ``matches``."""
         disk = self._cluster.world.hosts[name].disk
 
         def before(sql: str) -> None:
@@ -97,7 +97,7 @@ class Processes:
         self._hooks.add(disk.before, before)
 
     def crash_after_commit(self) -> bool:
-        """After a COMMIT, before anybody hears of it."""
+        """Crash a replica after a COMMIT, before the result is delivered."""
         name = self._victims.running()
         if name is None:
             return False
@@ -116,7 +116,7 @@ class Processes:
         return True
 
     def crash_at_message(self) -> bool:
-        """Before or after the n-th write to any connection from now."""
+        """Crash a replica just before or after its n-th next network write."""
         name = self._victims.running()
         if name is None:
             return False
@@ -131,7 +131,7 @@ class Processes:
         return True
 
     def crash_at_checkout(self) -> bool:
-        """Before or after the next write that is about a certain step of a checkout."""
+        """Crash a leader just before or after it sends a chosen step of a checkout."""
         name = self._victims.leader()
         if name is None:
             return False
@@ -149,7 +149,8 @@ class Processes:
             if is_it(data):
                 hooks.pop(before)
                 self._tally.reached[f"crashed at {told}"] += 1
-                # Within the write itself nothing else can be between it and the end.
+                # To crash after the write, use a zero delay so that the write completes
+                # first.
                 self._cluster.world.clock.callLater(
                     0, self.kill, name
                 ) if after else self.kill(name)
@@ -157,20 +158,20 @@ class Processes:
         self._hooks.add(hooks, before)
 
     def disarm(self) -> None:
-        """Forget the crash points that nobody has come to."""
+        """Remove the crash points that have not been reached."""
         self._hooks.clear()
 
-    # --- Hanging ---------------------------------------------------------------------
+    # --- Pauses ----------------------------------------------------------------------
 
     def pause(self) -> bool:
-        """As SIGSTOP: the whole process hangs."""
+        """Pause a whole process, as SIGSTOP does."""
         name = self._rather_a_leader()
         if name is not None:
             self.hang(name, self._random.choice(HANG_SECONDS))
         return name is not None
 
     def pause_all(self) -> bool:
-        """All of one group at once, as on a machine that is suspended."""
+        """Pause all members of one group at once, as on a suspended machine."""
         group = self._random.choice(self._victims.groups)
         seconds = self._random.choice(HANG_SECONDS)
         running = [name for name in group.names if name in self._cluster.replicas]
@@ -179,7 +180,7 @@ class Processes:
         return bool(running)
 
     def hang(self, name: str, seconds: float) -> None:
-        """Have one process hang for so long."""
+        """Pause one process for ``seconds``."""
         host = self._cluster.world.hosts[name]
         process = host.process
         host.pause()
@@ -191,13 +192,15 @@ class Processes:
         self._cluster.world.clock.callLater(seconds, go_on)
 
     def resume(self) -> None:
-        """Have everybody who hangs go on."""
+        """Resume every paused process."""
         for name in self._cluster.topology.names:
             if self._cluster.world.hosts[name].process.asleep:
                 self._cluster.world.hosts[name].resume()
 
     def _rather_a_leader(self) -> str | None:
-        """Who is deposed without a crash may not know it."""
+        """Pick a replica, favouring leaders, which may not notice that they were
+        replaced.
+        """
         leader = self._victims.leader() if self._random.random() < 0.5 else None
         return leader or self._victims.running()
 
@@ -208,7 +211,7 @@ class Processes:
         return self._for_a_while("isolate", "heal")
 
     def _for_a_while(self, begin: Fault, end: Fault) -> bool:
-        """The product's own faults, behind the admin line."""
+        """Inject a fault as the admin line would, and undo it within seconds."""
         name = self._rather_a_leader()
         if name is None:
             return False
@@ -238,7 +241,7 @@ class Processes:
                 replica.gate.inject("heal")
 
     def transfer(self) -> bool:
-        """Have a leader hand over."""
+        """Make a leader transfer leadership to a random member."""
         name = self._victims.leader()
         if name is None or self._cluster.replicas[name].gate.shut:
             return False
@@ -251,6 +254,6 @@ class Processes:
 
 
 def _head(sql: str) -> str:
-    """Which statement it is, in a few words."""
+    """Return the first words of an SQL statement, enough to identify it."""
     words = sql.split()
     return " ".join(words[:3] if words[0] in ("INSERT", "DELETE") else words[:2])

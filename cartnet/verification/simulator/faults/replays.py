@@ -1,8 +1,8 @@
-"""Old messages between members that arrive once more, late and in any order.
+"""Delivers old Raft messages again, late and out of order.
 
-TCP does not do so to one connection; connections that overtake each other, and proxies,
-come close. Only messages between the incarnations that first exchanged them are played
-again: no process can be reached by its predecessors' connections.
+A single TCP connection never does this, but proxies and overlapping connections come
+close. A message is replayed only between the two incarnations that first exchanged it,
+because a restarted process cannot receive data from its predecessor's connections.
 """
 
 from __future__ import annotations
@@ -19,22 +19,26 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.faults.victims import Victims
 
 MESSAGES_KEPT: Final = 50
-"""Of each type, or the rare ones would never be among them."""
+"""The number of messages kept per type, so that common types do not crowd out rare
+ones.
+"""
 
 REPLAYED_MAX: Final = 40
 
 ECHO_SECONDS_MAX: Final = 4.0
 ECHO_MEAN: Final = 0.03
 ECHOED: Final = 0.3
-"""For how long messages come twice, how much later in seconds, and what share."""
+"""Duplication lasts up to ``ECHO_SECONDS_MAX``. It repeats this fraction of messages,
+after a mean delay of ``ECHO_MEAN`` seconds.
+"""
 
 
 _Heard = tuple[str, str, int, int, "PeerMessage"]
-"""From, to, the incarnations of both, and what was said."""
+"""The sender, the receiver, the incarnation of each, and the message."""
 
 
 class Replays:
-    """Listens to all that members say to each other."""
+    """Records the Raft messages between members and replays them."""
 
     def __init__(self, victims: Victims) -> None:
         self._victims = victims
@@ -50,7 +54,7 @@ class Replays:
         if source not in self._victims.names or target not in self._victims.names:
             return
         if not (data.startswith(MESSAGE) and data.endswith(b"\n")):
-            return  # A part of a line, or of a handshake.
+            return  # A partial line or a handshake.
         lives = self._life(source), self._life(target)
         for line in data.splitlines():
             try:
@@ -65,10 +69,10 @@ class Replays:
         return self._cluster.world.hosts[name].incarnation
 
     def replay(self) -> bool:
-        """Play old messages again, or for some time what is said, a little later."""
+        """Replay old messages, or duplicate new messages for a few seconds."""
         random = self._victims.random
         for heard in tuple(self._kept.get(InstallSnapshot, ())):
-            self._play(*heard)  # All of them: chance would hardly come to one.
+            self._play(*heard)  # Snapshots are rare, so replay all of them.
         if random.random() < 0.5:
             seconds = random.uniform(0, ECHO_SECONDS_MAX)
             self._echo_until = self._cluster.world.clock.seconds() + seconds
@@ -79,7 +83,7 @@ class Replays:
         return bool(kept)
 
     def disarm(self) -> None:
-        """Let nothing that is said from now on come twice."""
+        """Stop duplicating new messages."""
         self._echo_until = 0.0
 
     def _echo(self, heard: _Heard) -> None:

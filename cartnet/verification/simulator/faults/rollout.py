@@ -1,4 +1,4 @@
-"""The upgrade of a cluster from another release, host by host, with its mishaps."""
+"""A rolling upgrade from an older release, with things going wrong on the way."""
 
 from __future__ import annotations
 
@@ -14,37 +14,38 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 NEW_AT_FIRST: Final = (0.0, 0.0, 0.0, 0.5)
-"""The share of hosts that never had the former release, of which a run has one."""
+"""The fraction of hosts that start with the new release. Each run picks one value."""
 
 DURATIONS: Final = (0.2, 0.7, 1.3)
-"""How long upgrades take, as shares of the time of troubles: what is left then is done
-at its end."""
+"""The length of the rollout, as a fraction of the fault phase. Hosts that are still old
+when the phase ends are upgraded then.
+"""
 
 STATEMENTS_MAX: Final = 150
-"""About as many as a start on a file has."""
+"""Roughly the number of SQL statements that a replica runs when it starts."""
 
 STOP_SECONDS_MAX: Final = 10.0
 REFUSAL_SECONDS_MAX: Final = 10.0
-"""How long a replica may take to stop when asked to; and to look at a file."""
+"""Time allowed for an old release to reject a file that the new release has opened."""
 
 REGRETTED: Final = 0.25
-"""How often the former release is started once more."""
+"""The probability that an upgraded host is downgraded again."""
 
 Act = Callable[[str], None]
 
 
 class Rollout:
-    """Whoever replaces the former release, while customers shop and faults strike.
+    """Upgrades hosts one by one while the workload runs and faults are injected.
 
-    Like those it acts between two runs of the clock.
+    Like the faults, it acts only while the simulated clock is stopped.
 
-    :ivar ways: in which a host gets the new release, each done to one of them.
+    :ivar methods: the different ways to upgrade a host, by name.
     """
 
     def __init__(
         self, cluster: SimulatedCluster, tally: Tally, told: Callable[[str], None]
     ) -> None:
-        """:param told: told what is done."""
+        """:param record: called with a description of each action."""
         self._cluster = cluster
         self._clock = cluster.world.clock
         self._tally = tally
@@ -64,9 +65,9 @@ class Rollout:
         }
 
     def begin(self, seconds: float) -> None:
-        """Have the former release, and plan when each host gets the new one.
+        """Put hosts on the old release, and schedule the upgrade of each.
 
-        :param seconds: how long faults will strike.
+        :param seconds: the length of the fault phase.
         """
         new = self._random.choice(NEW_AT_FIRST)
         duration = seconds * self._random.choice(DURATIONS)
@@ -76,7 +77,7 @@ class Rollout:
                 self._later(self._random.uniform(0, duration), self._upgrade, name)
 
     def go_on(self) -> None:
-        """Do what is due by now."""
+        """Run the scheduled actions that are due."""
         now = self._clock.seconds()
         due = [each for each in self._due if each[0] <= now]
         self._due = [each for each in self._due if each[0] > now]
@@ -84,8 +85,7 @@ class Rollout:
             act(name)
 
     def end(self) -> None:
-        """Have the new release everywhere; somebody has to start those who were not
-        upgraded before."""
+        """Install the new release on all remaining hosts. The caller restarts them."""
         self._due.clear()
         self._processes.disarm()
         for name in self._cluster.topology.names:
@@ -106,7 +106,7 @@ class Rollout:
             self._later(self._random.uniform(0.5, 5), self.go_back, name)
 
     def _replace(self, name: str) -> None:
-        """End its process, if there is one, and put the new release there."""
+        """Kill the host's process, if any, and install the new release."""
         self._processes.kill(name)
         self._cluster.behind.discard(name)
 
@@ -121,7 +121,7 @@ class Rollout:
         self._start(name)
 
     def _stop(self, name: str) -> None:
-        """In order, as twistd ends; who does not answer is killed."""
+        """Stop the replica gracefully, as twistd does. Kill it if it hangs."""
         replica = self._cluster.replicas.get(name)
         if replica is None or self._cluster.world.hosts[name].process.asleep:
             self._crash(name)
@@ -146,7 +146,7 @@ class Rollout:
         self._later(self._random.uniform(3, 20), self._start, name)
 
     def _crash_again(self, name: str) -> None:
-        """While it opens its file, or while it changes the tables."""
+        """Upgrade, then crash the replica during start-up or migration."""
         self._replace(name)
         left = self._random.randrange(STATEMENTS_MAX)
 
@@ -168,7 +168,7 @@ class Rollout:
         self._processes.hang(name, self._random.choice(HANG_SECONDS))
 
     def _with_old_copy(self, name: str) -> None:
-        """The file as the former release has left it is put back."""
+        """Upgrade, then restore the file as the old release left it."""
         if self._victims.spare(name) is None:
             self._crash(name)
             return
@@ -189,11 +189,14 @@ class Rollout:
             self._cluster.world.hosts[name].disk.wipe()
         self._start(name)
 
-    # --- And back --------------------------------------------------------------------
+    # --- Downgrading -----------------------------------------------------------------
 
     def go_back(self, name: str) -> None:
-        """Start the former release once more: first on the file that the new one has
-        opened, which it must refuse, then without it."""
+        """Restart the old release on an upgraded host.
+
+        It must first reject the file that the new release has opened. The disk is then
+        wiped, so that it can rejoin.
+        """
         if name in self._cluster.behind or self._victims.spare(name) is None:
             return
         self._told(f"upgrade: {name} goes back")

@@ -1,4 +1,4 @@
-"""Whom a fault may strike."""
+"""Chooses the replicas that a fault is applied to."""
 
 from __future__ import annotations
 
@@ -11,14 +11,15 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
 GROUP_MIN: Final = 3
-"""In smaller groups one disk is no minority: they stop without it, and say so."""
+"""The smallest group that can survive losing a disk. A smaller one stops and logs why.
+"""
 
 MEETING_SECONDS: Final = 1.0
-"""In which the members of a healed group have met."""
+"""Time for the members of a healed group to reconnect to each other."""
 
 
 class Victims:
-    """The replicas of one group, or of all."""
+    """Picks replicas at random, from one target group or from the whole cluster."""
 
     def __init__(
         self, cluster: SimulatedCluster, random: Random, target: str | None
@@ -38,7 +39,11 @@ class Victims:
         return [name for group in self.groups for name in group.names]
 
     def has_all_files(self, group: str) -> bool:
-        """Whether none is lost or hurt: of fewer voters it might be no minority."""
+        """Return whether no member of ``group`` has a lost or damaged file.
+
+        Removing a voter is unsafe otherwise: the bad files might no longer be a
+        minority.
+        """
         hosts, members = self.cluster.world.hosts, self.cluster.roster(group).members
         is_hurt = any(hosts[name].disk.hurt for name in members)
         if not is_hurt and self.cluster.all_count(group):
@@ -49,7 +54,7 @@ class Victims:
         return self.random.choice(self.names)
 
     def running(self) -> str | None:
-        """One that runs and does not hang, if there is one."""
+        """Pick a replica that is running and not paused, if there is one."""
         running = [
             name
             for name in self.names
@@ -59,17 +64,18 @@ class Victims:
         return self.random.choice(running) if running else None
 
     def leader(self) -> str | None:
-        """The leader of one of the groups, if it has one."""
+        """Pick a group at random and return its leader, if it has one."""
         return self.cluster.leader(self.random.choice(self.groups).name)
 
     def spare(self, name: str | None = None) -> str | None:
-        """One whose disk may be lost: the group's others all run, and all count.
+        """Pick a replica whose disk can be lost without breaking a guarantee.
 
-        :param name: who it has to be; by default anybody.
+        All other members of its group must be running and count towards the quorum. The
+        group is first healed and given time to reconnect, because anything that the
+        replica sent only to unreachable members would be lost with its disk.
 
-        They are given time to meet first, so that what it has said is known to them:
-        what it said to nobody but those who are away would be lost with it, as with
-        any disk.
+        :param name: the replica to consider; by default a random one.
+        :return: its name, or None if losing its disk is not safe now.
         """
         name = name or self.any()
         group = self.cluster.topology.group_of(name)
@@ -89,7 +95,7 @@ class Victims:
         return name
 
     def spares(self) -> list[str]:
-        """One such, and at times as many as may be lost at once: two of five."""
+        """Like :meth:`expendable`, but pick up to a minority, such as two of five."""
         name = self.spare()
         if name is None:
             return []
