@@ -1,4 +1,4 @@
-"""Only what pyproject.toml cannot say. Metadata lives in pyproject.toml."""
+"""Build steps that pyproject.toml cannot express. The metadata is all there."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class build_py(setuptools_build_py):
         if self.editable_mode:
             super().run()
             return
-        # `pip install .` leaves build/lib behind: a deleted file would live on in it.
+        # `pip install .` leaves build/lib behind, which may still hold deleted files.
         shutil.rmtree(self.build_lib, ignore_errors=True)
         super().run()
         for source, target in self._extra():
@@ -44,7 +44,7 @@ class build_py(setuptools_build_py):
         return outputs + [str(target) for _, target in self._extra()]
 
     def get_source_files(self) -> list[str]:
-        """Name these files for the source distribution too."""
+        """Include the extra files in the source distribution too."""
         extra = [str(source.relative_to(HERE)) for source, _ in self._extra()]
         return list(super().get_source_files()) + extra
 

@@ -1,7 +1,7 @@
-"""``twistd cartnet``: its options, and the one module that imports the reactor.
+"""The ``twistd cartnet`` plugin: its options and its service.
 
-Nothing imported here at module level may import the reactor, or ``twistd
---reactor=...`` would come too late.
+This is the only module that imports the reactor. No module-level import here may
+install a reactor, or ``twistd --reactor=...`` would have no effect.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 
 class Options(usage.Options):
-    """What ``twistd cartnet`` can be told; ``plan`` is what that comes to."""
+    """The options of ``twistd cartnet``. Parsing them sets ``plan``."""
 
     synopsis = "[options]"
     longdesc = (
@@ -63,14 +63,15 @@ class Options(usage.Options):
         self["replica"] = []
 
     def opt_role(self, role: str) -> None:
-        """What to run: all (the default), balancer, shard, inventory or console; may be
-        repeated."""
+        """What to run: all (the default), balancer, shard, inventory or console. May be
+        repeated.
+        """
         self["role"].append(role)
 
     opt_r = opt_role
 
     def opt_replica(self, name: str) -> None:
-        """Run only this replica, such as s1r0; repeatable."""
+        """Run only this replica, such as s1r0. May be repeated."""
         self["replica"].append(name)
 
     @override
@@ -81,7 +82,7 @@ class Options(usage.Options):
 
     @override
     def parseOptions(self, options: Sequence[str] | None = None) -> None:
-        # twistd answers a usage error with a page of help; one line says it better.
+        # twistd prints a whole page of help on a usage error. One line is clearer.
         try:
             super().parseOptions(options)
         except usage.UsageError as error:
@@ -146,9 +147,9 @@ def _wait_for_names(hosts: Sequence[str]) -> None:
 
 
 def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it so
-    """Make the service that runs what the options come to."""
-    # To look for cycles among all that is in memory holds a busy replica up, and hardly
-    # ever finds one. That goes for the imports below, too.
+    """Create the service that runs the replicas and servers in ``options.plan``."""
+    # Collect garbage less often: a full cycle search stalls a busy replica and rarely
+    # finds anything. Setting this first also speeds up the imports below.
     gc.set_threshold(GARBAGE_OBJECTS_MIN)
     from twisted.internet import reactor
 
@@ -169,8 +170,8 @@ def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it s
     except (ConfigurationError, StartError) as error:
         give_up(str(error))
     if twistd.get("logfile"):
-        # Who names a log file to twistd gets it: the service is one step away from
-        # the application, whose log it would otherwise replace.
+        # Honour twistd's --logfile. The service replaces the application's log observer
+        # only if it is a direct child, so put a MultiService in between.
         parent = MultiService()
         service.setServiceParent(parent)
         return parent

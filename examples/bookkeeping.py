@@ -1,10 +1,11 @@
-"""Keep a book of all orders, each change written exactly once, whatever dies when.
+"""Record every order event in a SQLite ledger exactly once, despite any crash.
 
     python examples/bookkeeping.py TOKEN BOOK.sqlite HOST:PORT [HOST:PORT ...]
 
-TOKEN comes from the operator's page, or from `create_token`, with the right `orders`;
-the addresses are balancers'. What the program does about an event and how far it is go
-into one transaction of its own: so neither can be there without the other.
+TOKEN is an API token with the right `orders`, from the operator's page or from
+`create_token`. The addresses are those of the balancers. Each event and the feed's
+cursor are saved in the same local transaction, so neither is ever stored without the
+other.
 """
 
 import itertools
@@ -45,7 +46,7 @@ if __name__ == "__main__":
         try:
             follow(address, token, book)
         except TimeoutError:
-            pass  # Either nothing has happened for a minute, or nobody is there.
+            pass  # There were no events for a minute, or the balancer is down.
         except OSError as error:
             print(f"{address}: {error}", file=sys.stderr)
         time.sleep(0.2)

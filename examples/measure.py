@@ -1,12 +1,13 @@
-"""Measure a cluster on this machine: start, durable adds a second, failover.
+"""Measure startup time, durable adds per second and failover on this machine.
 
-Run it with the interpreter that cartnet is installed for::
+Run it with the interpreter in which cartnet is installed::
 
     python examples/measure.py
     python examples/measure.py --seconds 10 --connections 64 --kills 20
 
-It makes clusters of its own in a temporary folder, on free ports of 127.0.0.1, and
-ends them. Each acknowledged add is synced to disk by a majority of three processes.
+It starts its own clusters in a temporary folder, on free ports of 127.0.0.1, and stops
+them afterwards. Each acknowledged add has been synced to disk by a majority of three
+processes.
 """
 
 from __future__ import annotations
@@ -75,7 +76,7 @@ class Cluster:
             )
 
     def start_each(self) -> None:
-        """A process a replica."""
+        """Start one process per replica, and wait until each group has a leader."""
         for stem, ports in self.ports.items():
             for n in range(len(ports)):
                 self.start(f"{stem}{n}", "--replica", f"{stem}{n}")
@@ -83,7 +84,7 @@ class Cluster:
             wait_for(lambda stem=stem: self.leader(stem), f"a leader of {stem}")
 
     def leader(self, stem: str) -> str | None:
-        """The name of the replica that leads, by its own word."""
+        """Return the name of the replica that reports itself as leader, if any."""
         for n, port in enumerate(self.ports[stem]):
             with suppress(OSError, ValueError):
                 if ask(port, "heartbeat")["role"] == "leader":
@@ -130,7 +131,7 @@ def wait_for(condition: Callable[[], Any], what: str) -> Any:
 
 
 def ask(port: int, call: str, args: dict[str, Any] | None = None, **fields: Any) -> Any:
-    """Do one call on a connection of its own."""
+    """Make one call on a new connection."""
     with socket.create_connection((HOST, port), 5) as connection:
         request = {"id": 1, "call": call, "args": args or {}, **fields}
         connection.sendall(json.dumps(request).encode() + b"\n")
@@ -148,7 +149,7 @@ def add(session: str, key: str) -> dict[str, Any]:
 
 
 class Adder(LineOnlyReceiver):
-    """Adds to carts, one request in flight, until it is time to stop."""
+    """Adds items to carts, one request at a time, until the deadline."""
 
     delimiter = b"\n"
     MAX_LENGTH = 1 << 20
@@ -181,7 +182,7 @@ class Adder(LineOnlyReceiver):
 
 
 async def adds(port: int, sessions: list[str], connections: int, seconds: float) -> str:
-    """Add on many connections at once; return the row of figures."""
+    """Add to carts on many connections at once, and return a line of results."""
     until = time.monotonic() + seconds
     adders = [Adder(sessions, until) for _ in range(connections)]
     for adder in adders:
@@ -198,7 +199,7 @@ async def adds(port: int, sessions: list[str], connections: int, seconds: float)
 
 
 def log_in(port: int) -> list[str]:
-    """Make the users; return their sessions."""
+    """Create the users and return their sessions."""
     sessions = []
     for n in range(USERS):
         account = {"username": f"user{n}", "password": PASSWORD}
@@ -231,7 +232,7 @@ async def measure_adds(connections: int, seconds: float) -> None:
 
 
 def measure_failover(kills: int) -> None:
-    """SIGKILL the shard's leader; how long until the next add is acknowledged?"""
+    """Kill the shard's leader and measure the time until an add is acknowledged."""
     with cluster() as made:
         made.start_each()
         port = made.ports["lb"][0]
@@ -262,7 +263,7 @@ def measure_failover(kills: int) -> None:
 
 
 def is_follower(made: Cluster, name: str) -> bool:
-    """Whether a replica is back, has caught up and knows the leader."""
+    """Return whether a replica is running, knows the leader and has caught up."""
     with suppress(OSError, ValueError):
         status = ask(made.port(name), "status")
         leader = status["leader"]

@@ -1,16 +1,17 @@
-"""A provider of payments to try `[shop] payment = outside` with: it takes no money.
+"""A fake payment provider for trying out `[shop] payment = outside`.
 
     python examples/payments.py TOKEN [CONSOLE] [PORT]
 
-TOKEN needs the rights `orders` and `payments`. CONSOLE is http://127.0.0.1:8080 by
-default, PORT 8090. With this in cartnet.ini the shop's page sends customers here:
+It takes no money. TOKEN needs the rights `orders` and `payments`. CONSOLE defaults to
+http://127.0.0.1:8080, and PORT to 8090. With this in cartnet.ini, the shop's page sends
+customers here:
 
     [shop]
     payment = outside
     payment_url = http://127.0.0.1:8090/?order=
 
-As a real provider does it, the total is looked up in the shop, not taken from the link,
-and the payment is confirmed by the server, not by the customer's browser.
+Like a real provider, it looks up the total in the shop instead of trusting the link,
+and confirms the payment from the server instead of the customer's browser.
 """
 
 import html
@@ -28,14 +29,14 @@ button{{font:inherit;padding:.6rem 1.2rem}}</style><h1>Payment</h1>{}"""
 
 
 class Shop:
-    """The shop's API, as a program with a token uses it."""
+    """A client of the shop's HTTP API that authenticates with an API token."""
 
     def __init__(self, console: str, token: str) -> None:
         self.console = console
         self._token = token
 
     def ask(self, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
-        """:raises OSError: the shop refuses, or does not answer."""
+        """Send a request. Raises OSError if it fails or the shop returns an error."""
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(f"{self.console}/api/v1{path}", data)
         request.add_header("Authorization", f"Bearer {self._token}")
@@ -49,11 +50,11 @@ class Provider(BaseHTTPRequestHandler):
     shop: Shop
 
     def do_GET(self) -> None:
-        """Show what is to be paid."""
+        """Show the amount to pay."""
         self._answer(self._bill)
 
     def do_POST(self) -> None:
-        """Say that it is paid; the same reference again changes nothing."""
+        """Confirm the payment to the shop. Repeating this has no further effect."""
         self._answer(self._pay)
 
     def _bill(self, order: dict[str, Any]) -> str:

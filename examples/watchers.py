@@ -1,13 +1,14 @@
-"""Measure live inventory: many WebSockets, many changes, how soon everybody knows.
+"""Measure how quickly inventory changes reach many WebSocket watchers.
 
-Run it with the interpreter that cartnet is installed for::
+Run it with the interpreter in which cartnet is installed::
 
     python examples/watchers.py
     python examples/watchers.py --watchers 200 --changes 20 --seconds 30
 
-It starts a cluster and its console in one process, in a temporary folder on free ports
-of 127.0.0.1, and ends it. One watcher stops reading for the middle third of the time.
-All must end with the inventory as it is; the exit status says whether they did.
+It starts a cluster and its console in one process, in a temporary folder and on free
+ports of 127.0.0.1, and stops it afterwards. One watcher stops reading for the middle
+third of the run. The exit status is 0 only if every watcher ends up with the current
+inventory.
 """
 
 from __future__ import annotations
@@ -51,9 +52,9 @@ decode = msgspec.json.Decoder(Message).decode
 
 
 class Client(WebSocketClientProtocol):
-    """Calls, and follows the inventory.
+    """A WebSocket client that makes calls and keeps a copy of the inventory.
 
-    :ivar arrivals: when each revision that a frame brought it to was there.
+    :ivar arrivals: each revision received, with the time at which it arrived.
     """
 
     def __init__(self) -> None:
@@ -113,9 +114,10 @@ async def until(condition: Callable[[], bool], what: str) -> None:
 
 
 class Changes:
-    """The operator changes the stock of one item after the other.
+    """Changes the stock of each item in turn, as the operator.
 
-    :ivar done: by which revision each was done, when it was sent and acknowledged.
+    :ivar done: for each change, its revision and the times it was sent and
+        acknowledged.
     """
 
     def __init__(self, operator: Client, items: list[str]) -> None:
@@ -141,7 +143,10 @@ class Changes:
 
 
 def delays(watchers: list[Client], changes: Changes) -> tuple[list[float], list[float]]:
-    """From sending and from the acknowledgement of a change to each watcher's frame."""
+    """Return the delays until each watcher saw each change.
+
+    The first list counts from sending the change, the second from its acknowledgement.
+    """
     sent, acknowledged = [], []
     for watcher in watchers:
         arrivals = iter(watcher.arrivals)
@@ -155,7 +160,7 @@ def delays(watchers: list[Client], changes: Changes) -> tuple[list[float], list[
 
 
 def memory(pid: int) -> str:
-    """What a process holds, and held at most, in MiB; Linux alone says."""
+    """Format a process's current and peak memory. This works only on Linux."""
     status = Path(f"/proc/{pid}/status")
     if not status.exists():
         return "not known"

@@ -1,7 +1,7 @@
-"""The tests of cartnet, arranged as the code is.
+"""cartnet's tests, in the same folder structure as the code.
 
-Random examples are the same in every run, so that a failure says something about a
-change. ``CARTNET_EXAMPLES=50`` makes fifty times as many, new ones each time.
+Hypothesis uses the same examples in every run, so a new failure points to a code
+change. ``CARTNET_EXAMPLES=50`` runs fifty times as many, with new ones each time.
 """
 
 import os
@@ -13,7 +13,7 @@ TIMES = int(os.environ.get("CARTNET_EXAMPLES", "0"))
 
 
 def examples(count: int, **more: Any) -> settings:
-    """Settings for a test that needs another number of examples than 100."""
+    """Return Hypothesis settings for ``count`` examples instead of the usual 100."""
     return settings(
         max_examples=count * (TIMES or 1),
         deadline=None,

@@ -1,4 +1,4 @@
-"""What pytest does for every test, so that trial's TestCases feel at home."""
+"""Fixtures for all tests, including the setup that trial's TestCases expect."""
 
 from __future__ import annotations
 
@@ -15,16 +15,15 @@ from tests.postgres.server import BIN, Server, running
 
 pytest_plugins = ["tests.tiers"]
 
-# Where Python is told to write no bytecode, as in many containers, each process that a
-# test starts would compile all of cartnet for itself.
+# Many containers disable bytecode caching. Each process that a test starts would then
+# compile all of cartnet again.
 sys.dont_write_bytecode = False
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
 
 @pytest.fixture(scope="session", autouse=True)
 def _garbage() -> Iterator[None]:
-    """Leave what there is before the first test out of garbage collections: the
-    simulator asks for several in each of its runs."""
+    """Freeze existing objects, to speed up the simulator's garbage collections."""
     gc.collect()
     gc.freeze()
     yield
@@ -33,17 +32,20 @@ def _garbage() -> Iterator[None]:
 
 @pytest.fixture(scope="session", autouse=True)
 def _signals() -> None:
-    """Have what tests start hear of Ctrl-C and of its terminal's end, whatever runs the
-    tests: a shell's background jobs ignore the one, nohup the other, for all below."""
+    """Make sure that child processes do not ignore SIGINT and SIGHUP.
+
+    Children inherit ignored signals. A shell's background jobs ignore SIGINT, and nohup
+    ignores SIGHUP.
+    """
     signal.signal(signal.SIGINT, signal.default_int_handler)
     if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
-        # A handler is this process's own; what it starts has the default.
+        # Handlers are not inherited, so children get the default action.
         signal.signal(signal.SIGHUP, lambda number, frame: None)
 
 
 @pytest.fixture(scope="session", autouse=True)
 def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Work in a temporary folder, as trial does: ``mktemp`` makes its paths there."""
+    """Work in a temporary folder, as trial does. ``mktemp`` creates paths there."""
     before = Path.cwd()
     os.chdir(tmp_path_factory.mktemp("tests"))
     yield
@@ -52,7 +54,7 @@ def _working_folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def server() -> Iterator[Server]:
-    """A PostgreSQL for all tests of a process."""
+    """A PostgreSQL server shared by all tests in this process."""
     if BIN is None:
         pytest.skip("there is no PostgreSQL here")
     with running() as server:

@@ -1,4 +1,4 @@
-"""What a service may do, and what the tests are run with."""
+"""Tests for the pinned dependencies and the deployment files' privileges."""
 
 from __future__ import annotations
 
@@ -15,8 +15,7 @@ TOP = Path(__file__).resolve().parent.parent
 
 class DeploymentTests(SynchronousTestCase):
     def test_pinned(self) -> None:
-        """All that the project asks for is pinned to a version that will do, with
-        hashes, and to no index."""
+        """Every dependency is pinned to a compatible version, with hashes and no URL."""
         text = (TOP / ".ci" / "requirements.txt").read_text("utf-8")
         pinned = {}
         for line in text.replace("\\\n", "").splitlines():
@@ -33,7 +32,9 @@ class DeploymentTests(SynchronousTestCase):
         self.assertNotIn("://", text)
 
     def test_few_rights(self) -> None:
-        """Neither unit nor container runs as root, or may write to the system."""
+        """Neither the systemd unit nor the container runs as root or can write system
+        files.
+        """
         unit = (TOP / "deploy" / "cartnet.service").read_text("utf-8").splitlines()
         for line in ("User=cartnet", "NoNewPrivileges=yes", "ProtectSystem=strict"):
             self.assertIn(line, unit)

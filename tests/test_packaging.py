@@ -1,4 +1,4 @@
-"""The arrangement that lets twistd find us, and the mistakes that would undo it."""
+"""Tests that the package installs correctly and that twistd finds its plugin."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 
 
 def output_of(*command: str) -> str:
-    """Run a command far from the checkout."""
+    """Run a command outside the checkout and return its output."""
     return subprocess.run(
         command, cwd="/", capture_output=True, text=True, check=True, timeout=60
     ).stdout
@@ -29,13 +29,13 @@ class PluginTests(SynchronousTestCase):
     """twistd finds cartnet."""
 
     def test_twisted_is_not_hidden(self) -> None:
-        """No __init__.py beside the plugin hides, or overwrites, the real Twisted's."""
+        """The plugin folder has no __init__.py that would shadow Twisted's own."""
         for name in ("twisted/__init__.py", "twisted/plugins/__init__.py"):
             self.assertFalse((ROOT / name).exists(), name)
         self.assertFalse(Path(str(twisted.__file__)).is_relative_to(ROOT / "twisted"))
 
     def test_plugin(self) -> None:
-        """The plugin is one of Twisted's."""
+        """Twisted's plugin scan finds cartnet."""
         self.assertIn("cartnet", [each.tapname for each in getPlugins(IServiceMaker)])
 
     def test_from_anywhere(self) -> None:
@@ -49,7 +49,7 @@ class PluginTests(SynchronousTestCase):
         self.assertIn("cartnet", output_of(sys.executable, "-c", code).split())
 
     def test_tap_imports_no_reactor(self) -> None:
-        """twistd --reactor works only while nothing has imported the reactor."""
+        """Importing the plugin installs no reactor, so ``twistd --reactor`` works."""
         code = (
             "import sys, cartnet.tap; print('twisted.internet.reactor' in sys.modules)"
         )
@@ -58,24 +58,24 @@ class PluginTests(SynchronousTestCase):
 
 
 class InstalledTests(SynchronousTestCase):
-    """What an installation holds."""
+    """The contents of an installation."""
 
     def test_resources(self) -> None:
-        """The demo's configuration and the pages come along."""
+        """The demo's configuration and the web pages are installed."""
         self.assertTrue(resource("cartnet.ini").is_file())
         self.assertTrue((resource("web_console") / "index.html").is_file())
 
     def test_missing_resource(self) -> None:
-        """An incomplete installation says what it misses."""
+        """The error for a missing resource names the file."""
         with self.assertRaisesRegex(FileNotFoundError, "nothing.ini"):
             resource("nothing.ini")
 
     def test_version(self) -> None:
-        """The installation's version is the package's."""
+        """The installed metadata has the same version as the package."""
         self.assertEqual(version("cartnet"), cartnet.__version__)
 
     def test_nothing_of_the_tests_is_needed(self) -> None:
-        """What only tests and linters need is no dependency of the product."""
+        """Test and lint tools are not runtime dependencies."""
         needed = [
             each
             for each in metadata("cartnet").get_all("Requires-Dist") or []

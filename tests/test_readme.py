@@ -1,4 +1,4 @@
-"""The README says what works."""
+"""Tests that the commands, requests and links in the documentation are valid."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ TOP = Path(__file__).resolve().parent.parent
 
 
 def fenced(text: str, language: str) -> list[str]:
-    """The lines inside the fences of a language."""
+    """Return the lines of all fenced code blocks in the given language."""
     blocks = re.findall(rf"(?ms)^```{language}\n(.*?)^```$", text)
     return [line for block in blocks for line in block.splitlines()]
 
 
 def where(named: str) -> Path:
-    """The file or folder of a path in the text; the package may be elsewhere."""
+    """Resolve a path from the text. The package may be installed elsewhere."""
     top, _, rest = named.partition("/")
     return Path(cartnet.__path__[0], rest) if top == "cartnet" else TOP / named
 
 
 class ReadmeTests(SynchronousTestCase):
-    """What the documentation has people type."""
+    """Checks of the README and the pages under ``docs/``."""
 
     def documents(self) -> list[Path]:
         return [TOP / "README.md", *sorted((TOP / "docs").glob("*.md"))]
 
     def test_commands(self) -> None:
-        """The README's test command is the one that has to hold for a change."""
+        """The README's test command is the one that CI runs."""
         readme = fenced((TOP / "README.md").read_text("utf-8"), "")
         command = next(line for line in readme if line.endswith("-m pytest -q -n 3"))
 
@@ -42,14 +42,14 @@ class ReadmeTests(SynchronousTestCase):
         self.assertIn(command, run)
 
     def test_requests(self) -> None:
-        """Every request in the documentation is one that would be understood."""
+        """Every example request in the documentation is valid."""
         for path in self.documents():
             for line in fenced(path.read_text("utf-8"), "json"):
                 request = decode_request(line.encode())
                 decode_arguments(request.call, msgspec.Raw(request.args), trusted=False)
 
     def test_links(self) -> None:
-        """Every link to a file, and every path in the text, leads somewhere."""
+        """Every file link and every path in the text exists."""
         for path in self.documents():
             text = path.read_text("utf-8")
             linked = re.findall(r"\]\((?!https?:)([^)#]+)", text)

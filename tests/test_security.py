@@ -1,7 +1,7 @@
-"""Each line of the table in ``docs/security.md`` names tests that there are.
+"""Each row of the table in ``docs/security.md`` names tests that exist.
 
-What a line says stands there; which tests show it stands here. After a change here
-``CARTNET_REWRITE=1`` writes the table's last column anew.
+The page states each claim, and this file lists the tests that prove it. After a change
+here, run with ``CARTNET_REWRITE=1`` to regenerate the table's last column.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ TOP = Path(__file__).resolve().parent.parent
 PAGE = TOP / "docs" / "security.md"
 
 SHOWN = {
-    # TLS, and who is who
+    # TLS and peer identity
     1: "replication/rpc/tls/test_cluster.py test_old_versions",
     2: "config/test_configuration.py test_off_loopback_needs_a_secret"
     " config/test_placement.py test_exposed_console test_exposed_admin_port",
@@ -40,7 +40,7 @@ SHOWN = {
     8: "replication/replica/test_listener.py"
     " test_trusted_connection_remembers_no_session"
     " shop/api/test_inventory_handlers.py test_balancers_pass_on_no_one_elses_session",
-    # Lines
+    # The line protocol
     9: "replication/replica/test_listener.py test_line_too_long",
     10: "replication/rpc/test_framing.py test_endless_line_is_not_kept"
     " replication/replica/test_listener.py test_unfinished_lines_of_one_address",
@@ -123,7 +123,7 @@ SHOWN = {
     " test_too_much_in_flight"
     " test_sockets_of_a_session test_silence",
     50: "web/http/test_app.py test_token_in_the_url",
-    # What a shopper may do
+    # Customers' permissions
     51: "shop/orders/test_routes.py test_shoppers web/http/test_app.py"
     " test_someone_elses_order",
     52: "shop/api/test_arguments.py test_quantities"
@@ -150,7 +150,7 @@ SHOWN = {
     63: "web/pages/test_static_files.py test_own_pages",
     64: "web/http/test_app.py test_forwarded web/http/test_proxies.py test_several",
     65: "web/files/test_order_export.py test_text_stays_text",
-    # Bounds
+    # Resource limits
     66: "web/http/test_site.py test_announced_body test_chunked_body test_not_http"
     " test_slow_request test_idle",
     67: "web/http/test_app.py test_too_many_failures web/http/test_proxies.py"
@@ -176,11 +176,11 @@ SHOWN = {
     " test_rows_that_no_table_takes"
     " replication/replica/test_snapshots.py test_damaged",
 }
-"""Tests by the number of the line, each behind its file; or rules of ruff."""
+"""The evidence for each row number: a file followed by test names, or ruff rules."""
 
 
 def evidence(line: int) -> Iterator[tuple[str, str]]:
-    """Give the file and the name of each."""
+    """Yield the file and the name of each test or ruff rule for a row."""
     file = ""
     for word in SHOWN[line].split():
         if word == "ruff" or word.endswith(".py"):
@@ -190,7 +190,7 @@ def evidence(line: int) -> Iterator[tuple[str, str]]:
 
 
 def cell(line: int) -> str:
-    """Return what the table has of them."""
+    """Return the last table cell of a row, with links to its evidence."""
     return ", ".join(
         f"ruff's `{name}`" if file == "ruff" else f"[{name}](../tests/{file})"
         for file, name in evidence(line)
@@ -198,10 +198,10 @@ def cell(line: int) -> str:
 
 
 class SecurityTests(SynchronousTestCase):
-    """What is promised is tested."""
+    """Every security claim has evidence."""
 
     def test_table(self) -> None:
-        """All lines are there; each has its tests, or says why it has none."""
+        """The table is complete, and each row lists tests or says why it has none."""
         text = PAGE.read_text("utf-8")
         rows = re.findall(r"(?m)^\| (\d+) \| .* \| (.+) \|$", text)
         self.assertEqual([int(number) for number, _ in rows], [*range(1, 79)])
@@ -223,7 +223,7 @@ class SecurityTests(SynchronousTestCase):
             self.assertEqual(text, made)
 
     def test_tests(self) -> None:
-        """Whatever is named is there, and none of the rules is switched off."""
+        """Every listed test exists, and every listed ruff rule is enabled."""
         project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
         lint = project["tool"]["ruff"]["lint"]
         for line in SHOWN:

@@ -1,6 +1,6 @@
-"""The documentation's tables of calls, routes and admin commands are made, not written.
+"""Checks the documentation's generated tables of calls, routes and admin commands.
 
-``CARTNET_REWRITE=1`` writes them anew.
+Run with ``CARTNET_REWRITE=1`` to regenerate them.
 """
 
 from __future__ import annotations
@@ -35,14 +35,14 @@ EXPLAINED: Final = {
     responses.OwnState: "[state](#a-replicas-state)",
     ClusterReport: "the cluster",
 }
-"""Answers that the text around the tables explains."""
+"""Response types that the text around the tables explains, and their names there."""
 
 SPELT_OUT: Final = (
     field_types.OrdersLimit,
     field_types.LogLines,
     field_types.ControlCommand,
 )
-"""Forms that the table of bounds lacks."""
+"""Field types to describe in place, because the table of limits omits them."""
 
 
 def quoted(names: Iterable[str]) -> str:
@@ -50,7 +50,7 @@ def quoted(names: Iterable[str]) -> str:
 
 
 def shape(form: Any) -> str:
-    """What an object or a list of objects holds; nothing for a plain value."""
+    """Summarise the fields of a struct or list type. Return "" for a scalar type."""
     if isinstance(form, type) and issubclass(form, Struct):
         for kind, word in EXPLAINED.items():
             if issubclass(form, kind):
@@ -101,7 +101,7 @@ def route_row(route: Route) -> list[str]:
 
 
 def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
-    """The page's tables that have this head are these, in this order."""
+    """Check or rewrite the page's tables that have the header ``head``, in order."""
     path = DOCS / page
     text = path.read_text("utf-8")
     made, *between = re.split(rf"(?m)(?<=^{re.escape(head)}\n)(?:\|.*\n)+", text)
@@ -118,7 +118,7 @@ def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
 
 
 def test_calls() -> None:
-    """The protocol's page has all that clients may call, as it is defined."""
+    """``protocol.md`` lists every public call as it is defined."""
     sections = (
         definitions.SHOPPING,
         definitions.ACCOUNTS,
@@ -132,33 +132,33 @@ def test_calls() -> None:
 
 
 def test_routes() -> None:
-    """The API's page has all routes."""
+    """``api.md`` lists every route."""
     compare("api.md", "| route | call | query | who |", map(route_row, ROUTES))
 
 
 def test_verbs() -> None:
-    """The page of commands has all admin commands."""
+    """``commands.md`` lists every admin command."""
     rows = ([f"`{verb.usage}`", verb.does, verb.note] for verb in VERBS.values())
     compare("commands.md", "| command | does | note |", rows)
 
 
 def test_events() -> None:
-    """What is done to a replica is an event that the timeline's description has."""
+    """Every control command has a kind of event on the console's timeline."""
     events = {VERBS[name].event or VERBS[name].past for name in CONTROLS}
     assert events <= set(get_args(EventKind))
 
 
 def keys_in(script: str) -> list[str]:
-    """The names in a script's table."""
+    """Return the keys of the object literal in a JavaScript file."""
     text = (resource("web_console") / "js" / script).read_text("utf-8")
     return re.findall(r'(?m)^  "?([\w-]+)"?: \{', text)
 
 
 def test_buttons() -> None:
-    """The operator's page shows all that is done to a replica, and nothing else."""
+    """The operator's page has a button for each control command, and no others."""
     assert set(keys_in("operator/verbs.js")) == {*CONTROLS, "transfer"}
 
 
 def test_contact() -> None:
-    """A shop can ask for each field of a contact, and its page has an input for it."""
+    """Every contact field can be configured, and has an input on the shop's page."""
     assert set(keys_in("shop/contact.js")) == {*ASKED} == {*Contact.__struct_fields__}

@@ -1,4 +1,4 @@
-"""The command: what a bad one says, and what a good one comes to."""
+"""Tests for the command line of ``twistd cartnet``."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from cartnet import __version__
 from cartnet.tap import Options
 
 SECONDS_MAX = 60
-"""A command that takes longer hangs."""
+"""A command that takes longer than this is considered hung."""
 
 
 class BadCommandTests(SynchronousTestCase):
-    """A command that cannot be followed ends at once and says why in one line."""
+    """An invalid command line exits at once with a one-line error."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -27,7 +27,7 @@ class BadCommandTests(SynchronousTestCase):
     def run_twistd(
         self, *options: str, python: tuple[str, ...] = ()
     ) -> subprocess.CompletedProcess[str]:
-        """Run ``twistd -n cartnet`` in an empty folder, to its end."""
+        """Run ``twistd -n cartnet`` in an empty folder until it exits."""
         twistd = str(Path(sysconfig.get_path("scripts")) / "twistd")
         return subprocess.run(
             [sys.executable, *python, twistd, "-n", "cartnet", *options],
@@ -39,7 +39,7 @@ class BadCommandTests(SynchronousTestCase):
         )
 
     def assert_refused(self, *options: str, words: tuple[str, ...]) -> None:
-        """Check that there is one line with ``words``, a status, and nothing else."""
+        """Check that the command fails with a single line that contains ``words``."""
         run = self.run_twistd(*options)
 
         self.assertEqual(run.stdout, "", options)
@@ -50,41 +50,41 @@ class BadCommandTests(SynchronousTestCase):
         self.assertEqual(list(self.folder.glob("*.pid")), [])
 
     def test_unknown_option(self) -> None:
-        """An unknown option is named."""
+        """The error names an unknown option."""
         self.assert_refused("--bogus", words=("--bogus", "--help"))
 
     def test_stray_word(self) -> None:
-        """A word that belongs to no option is named."""
+        """The error names a stray positional argument."""
         self.assert_refused("all", words=("'all'",))
 
     def test_missing_value(self) -> None:
-        """An option without its value is named."""
+        """The error names an option that lacks its value."""
         self.assert_refused("--role", words=("--role",))
 
     def test_unknown_role(self) -> None:
-        """An unknown role is named with those there are."""
+        """The error names an unknown role and lists the valid ones."""
         self.assert_refused(
             "--role", "bogus", words=("bogus", "balancer, shard, inventory, console\n")
         )
 
     def test_bad_port(self) -> None:
-        """A port that is none is named."""
+        """The error quotes a port that is not a number."""
         self.assert_refused(
             *("--role", "balancer", "--port", "http", "--peers", "h:1"), words=("http",)
         )
 
     def test_missing_configuration(self) -> None:
-        """A configuration that is not there is named."""
+        """The error names a configuration file that does not exist."""
         self.assert_refused("--config", "none.ini", words=("none.ini", "No such file"))
 
     def test_bad_configuration(self) -> None:
-        """./cartnet.ini is read, and what is wrong in it is named."""
+        """./cartnet.ini is read by default, and the error names its invalid key."""
         self.folder.joinpath("cartnet.ini").write_text("[timing]\nheartbeat = slow\n")
 
         self.assert_refused(words=("cartnet.ini: [timing] heartbeat = 'slow'",))
 
     def test_off_loopback_without_a_secret(self) -> None:
-        """A cluster that other machines reach is not started without a secret."""
+        """A cluster with non-loopback addresses does not start without a secret."""
         self.folder.joinpath("x.ini").write_text(
             "[balancer]\nreplicas = 10.1.1.1:8005\n"
             "[shard:s1]\nreplicas = 10.1.1.1:5005\n"
@@ -94,13 +94,13 @@ class BadCommandTests(SynchronousTestCase):
         self.assert_refused("-c", "x.ini", words=("[cluster] secret", "10.1.1.1:8005"))
 
     def test_logs_that_cannot_be_kept(self) -> None:
-        """Without a place for its log no process starts."""
+        """A process does not start if it cannot create its log folder."""
         self.folder.joinpath("file").touch()
 
         self.assert_refused("--logs", "file/logs", words=("file",))
 
     def test_without_assertions(self) -> None:
-        """python -O would take out the checks that stop a faulty replica."""
+        """``python -O`` is rejected, because assertions must stop a faulty replica."""
         run = self.run_twistd(python=("-O",))
 
         self.assertNotEqual(run.returncode, 0)
@@ -114,7 +114,7 @@ class BadCommandTests(SynchronousTestCase):
         self.assertEqual((run.stdout, run.returncode), (f"cartnet {__version__}\n", 0))
 
     def test_help(self) -> None:
-        """Help names every option."""
+        """The help text lists every option."""
         run = self.run_twistd("--help")
 
         self.assertEqual(run.returncode, 0)
@@ -128,12 +128,12 @@ class BadCommandTests(SynchronousTestCase):
 
 
 class OptionsTests(SynchronousTestCase):
-    """What good options come to."""
+    """The plans that valid options produce."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp()).absolute()
         self.folder.mkdir()
-        # Without a file of its own a folder gets the packaged demo.
+        # A folder without cartnet.ini uses the packaged demo.
         self.addCleanup(os.chdir, Path.cwd())
         os.chdir(self.folder)
 
@@ -159,7 +159,7 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual(plan.replicas, ("lb1", "s1r2"))
 
     def test_original(self) -> None:
-        """The original's command line starts one replica of one shard."""
+        """``--port`` with ``--peers`` starts one replica of one shard."""
         line = (
             "--role shard --shard shard1 --host localhost --port 5005"
             " --peers localhost:5006,localhost:5007 --db db/s1r0.db"
@@ -175,7 +175,7 @@ class OptionsTests(SynchronousTestCase):
         )
 
     def test_own_process(self) -> None:
-        """What a replica's own process is told comes to the same replica and files."""
+        """The options passed to a child process select the same replica and files."""
         for line in (
             "--data d --logs l --processes",
             "--role inventory --host 127.0.0.1 --port 7105 --peers 127.0.0.1:7106",
@@ -191,10 +191,10 @@ class OptionsTests(SynchronousTestCase):
 
 
 class TimeTests(SynchronousTestCase):
-    """The reactor that a service is made for."""
+    """The clock of the service's reactor."""
 
     def test_nobody_sets_its_clock(self) -> None:
-        """Its seconds are the system's monotonic ones, from before the first timer."""
+        """The reactor uses the monotonic clock as soon as the service is created."""
         folder = Path(self.mktemp())
         folder.mkdir()
         script = (

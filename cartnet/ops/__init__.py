@@ -1,10 +1,10 @@
-"""Operating a cluster: the admin line, scheduled backups, and what commands share.
+"""Cluster operations: the admin line, scheduled backups and command helpers.
 
 Read in this order::
 
-    option_types.py     numeric options
+    option_types.py     argparse types for numeric options
     ctl.py              cartnet ctl: sends one command to the admin line
-    certificate_pin.py  connects to an ssl: port by its certificate
+    certificate_pin.py  connects to an ssl: port and checks its certificate
     errors.py           the error that ends a command with a message
     replica_files.py    finds the replicas' files
     admin/              the admin line

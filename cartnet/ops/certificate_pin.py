@@ -1,4 +1,4 @@
-"""TLS to an ``ssl:`` port, which has to show the certificate of its endpoint."""
+"""Certificate pinning for connections to an ``ssl:`` endpoint."""
 
 from __future__ import annotations
 
@@ -10,10 +10,13 @@ from cartnet.replication.cluster.endpoint_strings import tls_files
 
 
 def pinned(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
-    """Go on by TLS; whatever name and authority the certificate has, it is that one.
+    """Start TLS, and require the certificate that ``endpoint`` names.
 
-    :raises ToolError: it is another one, or its file cannot be read.
-    :raises OSError: the port takes no TLS.
+    The certificate is compared byte for byte. Its host name and issuer are not checked.
+
+    :raises ToolError: if the server presents another certificate, or the certificate
+        file cannot be read.
+    :raises OSError: if the TLS handshake fails.
     """
     file = tls_files(endpoint).certificate
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -1,4 +1,4 @@
-"""``cartnet ctl COMMAND``: one command over the admin port."""
+"""``cartnet ctl COMMAND``: sends one command to the admin port."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ _EVERYWHERE: Final = {None: "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  #
 def run(
     configuration: Configuration, words: Sequence[str], endpoint: str | None
 ) -> tuple[str, bool]:
-    """Give the reply to one command, and say whether it succeeded.
+    """Send one command, and return its reply and whether it succeeded.
 
-    :param endpoint: where the admin port is, if not where the configuration says.
-    :raises ToolError: if nothing answers.
+    :param endpoint: the admin port's endpoint, or None to use the configured one.
+    :raises ToolError: if the admin port does not respond.
     """
     command = " ".join(words)
     if not command.isprintable():
@@ -50,14 +50,14 @@ def run(
 
 
 class Conversation:
-    """A connection on which prompts tell where a reply ends."""
+    """A blocking connection to the admin port. A prompt ends each reply."""
 
     def __init__(self, connection: socket.socket, listen: str) -> None:
         self._connection = connection
         self._listen = listen
 
     def ask(self, line: str) -> str:
-        """Send one line; give the lines of its reply."""
+        """Send one line and return the reply."""
         try:
             self._connection.sendall(line.encode() + b"\n")
         except OSError as error:
@@ -119,7 +119,7 @@ def _connect(listen: str) -> socket.socket:
 
 
 def _unix_path(listen: str) -> str:
-    """The path of ``unix:/path:mode=660`` or ``unix:address=/path``."""
+    """Return the path in ``unix:/path:mode=660`` or ``unix:address=/path``."""
     path = re.split(r"(?<!\\):", listen)[1].removeprefix("address=")
     return re.sub(r"\\(.)", r"\1", path)
 

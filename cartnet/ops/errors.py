@@ -1,17 +1,17 @@
-"""How a tool says that it cannot do what it was asked for."""
+"""The error and exit statuses shared by the command-line tools."""
 
 from __future__ import annotations
 
 from typing import Final
 
 CANNOT_CHECK: Final = 2
-"""The exit status of a check that could not look, whatever kept it from that."""
+"""The exit status of a check that could not be carried out, for any reason."""
 
 INTERRUPTED: Final = 130
-"""The exit status after Ctrl-C, as shells have it."""
+"""The conventional exit status after Ctrl-C (128 + SIGINT)."""
 
 
 class ToolError(Exception):
-    """Ends a tool with an exit status, 1 as a rule; the message is for a person."""
+    """Ends a command with an error message and the exit status ``status``."""
 
     status = 1

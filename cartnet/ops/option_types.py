@@ -1,4 +1,4 @@
-"""Numbers on the command line."""
+"""Argparse types for numeric options."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 
 def whole(least: int, most: int) -> Callable[[str], int]:
-    """A type of option: a whole number between two others, both included."""
+    """Return an argparse type for integers from ``minimum`` to ``maximum`` inclusive."""
 
     def number(text: str) -> int:
         if not re.fullmatch("[0-9]{1,20}", text) or not least <= int(text) <= most:

@@ -1,4 +1,4 @@
-"""Where the replicas' files are."""
+"""Finds the replicas' database files in the data folder."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ if TYPE_CHECKING:
 
 
 def present(configuration: Configuration) -> dict[str, Path]:
-    """Find the files that there are, by their replicas' names.
+    """Return the path of each replica file that exists, by replica name.
 
-    :raises ToolError: there is none, or this user may not look.
+    :raises ToolError: if there are no files, or the folder cannot be read.
     """
     if configuration.engine is not None:
         raise ToolError(
@@ -41,5 +41,5 @@ def present(configuration: Configuration) -> dict[str, Path]:
 
 
 def nothing_in(data: Path) -> ToolError:
-    """No replica has a file there, or none has begun with one."""
+    """Return the error for a data folder in which no replica has stored anything."""
     return ToolError(f"no replica has a file in {data}: has the cluster ever run here?")

@@ -1,13 +1,13 @@
-"""Starts, kills and lists replicas: of this process, of child processes, of others.
+"""Starts, kills and inspects replicas, in this process or in others.
 
 Read in this order::
 
-    interfaces.py        what a supervisor offers, and what it hosts
-    in_process.py        replicas that share this process's reactor
-    health.py            missing shards, backups and certificates of this process
-    child_processes.py   an operating-system process a replica
-    child.py             such a process
-    lifeline.py          how a child learns that its parent is gone
-    cluster.py           every replica, whichever process runs it
-    membership_admin.py  replicas are added and removed
+    interfaces.py        the Supervisor and HostedReplica protocols
+    in_process.py        runs replicas in this process's reactor
+    health.py            reports missing shards, backups and certificate expiry
+    child_processes.py   runs each replica in a child process
+    child.py             the entry point of a child process
+    lifeline.py          stops a child process when its parent exits
+    cluster.py           controls any replica, whichever process runs it
+    membership_admin.py  adds and removes replicas
 """

@@ -1,4 +1,7 @@
-"""A child of ``twistd cartnet --processes``: twistd with one replica, on a lifeline."""
+"""The entry point of each child process of ``twistd cartnet --processes``.
+
+A child runs twistd with one replica, and stops when its parent exits.
+"""
 
 from __future__ import annotations
 
@@ -10,9 +13,9 @@ from cartnet.supervisor import lifeline
 
 
 def command(name: str, options: Sequence[str]) -> list[str]:
-    """Give the command line of a child that runs the replica ``name``.
+    """Return the command line of a child process that runs the replica ``name``.
 
-    :param options: what it is to be started with besides, as this process was.
+    :param options: further command-line options, passed on from this process.
     """
     twistd = [sys.executable, "-P", "-m", __name__, "-n", "--pidfile=", "cartnet"]
     return [*twistd, "--replica", name, "--admin", "none", *options]
@@ -20,7 +23,8 @@ def command(name: str, options: Sequence[str]) -> list[str]:
 
 def main() -> None:
     """Run twistd with this process's arguments."""
-    # A terminal's Ctrl-C is for the supervisor, which then stops its children.
+    # Leave the process group, so that Ctrl-C reaches only the supervisor. It then stops
+    # its children.
     os.setpgid(0, 0)
     lifeline.hold()
 

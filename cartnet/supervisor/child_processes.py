@@ -1,4 +1,7 @@
-"""Replicas that are operating-system processes: killing one is SIGKILL."""
+"""A supervisor that runs each replica in its own child process.
+
+Killing a replica sends SIGKILL to its process.
+"""
 
 from __future__ import annotations
 
@@ -38,12 +41,12 @@ if TYPE_CHECKING:
 
 
 class Child(ProcessProtocol):
-    """One child process, from its spawning to its end.
+    """The process protocol of one child process.
 
-    :ivar started: fires when it says that its replica has started; fails with
-        :class:`~cartnet.base.errors.Refused` where it ends before.
-    :ivar ended: fires when it has ended, for whatever reason.
-    :ivar expected: its end has been asked for.
+    :ivar started: fires when the child reports that its replica has started. It fails
+        with :class:`~cartnet.base.errors.Refused` if the child exits first.
+    :ivar ended: fires when the child has exited, for any reason.
+    :ivar exit_expected: whether the supervisor has told the child to exit.
     """
 
     def __init__(self, name: str, logger: Logger) -> None:
@@ -61,12 +64,12 @@ class Child(ProcessProtocol):
         return cast("IProcessTransport", self.transport)
 
     def end(self, number: int = SIGKILL) -> None:
-        """End it by a signal."""
+        """Send a signal that ends the child, and mark its exit as expected."""
         self.expected = True
         self.signal(number)
 
     def signal(self, number: int) -> None:
-        """Send a signal; nothing where the process has ended."""
+        """Send a signal, unless the process has already exited."""
         try:
             self._process.signalProcess(number)
         except ProcessExitedAlready:
@@ -101,7 +104,7 @@ class Child(ProcessProtocol):
         how = reason.getErrorMessage()
         if not self.expected:
             self._logger.error("{name} ended by itself: {how}", name=self.name, how=how)
-        # First of all: who hears that it did not start finds its place free.
+        # Fire ``ended`` first, so that the slot is free when ``started`` fails.
         self.ended.callback(None)
         if not self._has_started:
             self._has_started = True
@@ -113,9 +116,10 @@ class Child(ProcessProtocol):
 
 @dataclass
 class _Place:
-    """Where one replica runs, child after child; ``child`` is the living one.
+    """The state of one replica across its successive child processes.
 
-    :ivar unwanted: somebody had it killed, or stopped, before it had started.
+    :ivar child: the running child process, if any.
+    :ivar start_cancelled: whether the replica was killed or stopped while starting.
     """
 
     child: Child | None
@@ -125,9 +129,9 @@ class _Place:
 
 
 class ChildProcesses:
-    """Runs every replica as a process of its own.
+    """Runs each replica in its own child process.
 
-    :ivar names: the replicas that it runs, dead or alive.
+    :ivar names: the supervised replicas, whether running or not.
     """
 
     def __init__(
@@ -140,10 +144,10 @@ class ChildProcesses:
         read_log: ReadLog,
         logger: Logger,
     ) -> None:
-        """Run ``names``, all of them dead at first.
+        """Supervise the replicas ``names``, without starting them yet.
 
-        :param command: gives a replica's command line
-            (:func:`cartnet.supervisor.child.command`).
+        :param command: returns a replica's command line (see
+            :func:`cartnet.supervisor.child.command`).
         """
         self.names = tuple(names)
         self._clock = clock
@@ -156,10 +160,10 @@ class ChildProcesses:
         self._places = {name: _Place(None, succeed(None)) for name in names}
 
     async def start_all(self) -> None:
-        """Start every replica, side by side.
+        """Start all replicas concurrently.
 
-        :raises cartnet.base.errors.Refused: with the first one's reason not to start;
-            that somebody has killed or stopped it is none.
+        :raises cartnet.base.errors.Refused: for the first replica that fails to start.
+            A replica that is deliberately killed or stopped meanwhile is not a failure.
         """
         started = DeferredList([self.start(n) for n in self.names], consumeErrors=True)
         results: list[tuple[bool, Any]] = await started
@@ -179,14 +183,14 @@ class ChildProcesses:
         if child is None:
             return
         child.end(SIGTERM)
-        # The child has as long as this itself; it is ended only if it hangs.
+        # The child has the same deadline itself, so it is killed only if it hangs.
         cut_off = self._clock.callLater(STOP_SECONDS_MAX, child.end)
         await observe(place.ended)
         if cut_off.active():
             cut_off.cancel()
 
     def signal(self, number: int) -> None:
-        """Send a signal to every child that has started, and so knows what it means."""
+        """Send a signal to each child that has started and so has its signal handlers."""
         for place in self._places.values():
             if place.child is not None and not place.starting:
                 place.child.signal(number)
@@ -198,7 +202,7 @@ class ChildProcesses:
         return None
 
     def pid(self, name: str) -> int | None:
-        """Say which process runs a replica, if one does."""
+        """Return the id of the replica's process, or None if it is not running."""
         child = self._places[name].child
         return None if child is None else child._process.pid
 
@@ -286,7 +290,7 @@ class ChildProcesses:
             assert place.child is child
             place.child = None
 
-        # First of all: who waits for the end finds the place free.
+        # This must be the first callback, so that later ones find the slot free.
         child.ended.addCallback(has_ended)
         return child
 

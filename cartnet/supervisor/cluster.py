@@ -1,7 +1,8 @@
-"""Every replica of the cluster, whichever process runs it.
+"""Inspects and controls any replica of the cluster, whichever process runs it.
 
-This process's own are at hand. Those of another are reached through a replica port of
-that process: any of them answers for all of its replicas (``supervise``).
+Replicas in this process are controlled directly. The others are controlled with the
+``supervise`` call, which any replica's port accepts on behalf of all replicas in the
+same process.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ class _Lines(msgspec.Struct):
 
 
 class Knock(Protocol):
-    """A connection that only finds out whether anybody listens."""
+    """A connection that closes at once. It tests whether a port is listening."""
 
     @override
     def connectionMade(self) -> None:
@@ -54,10 +55,7 @@ class Knock(Protocol):
 
 
 class Cluster:
-    """What an operator sees of the cluster, and does to it.
-
-    :ivar chaos: whether replicas may be paused and isolated.
-    """
+    """The operator's view of the cluster, and the actions that an operator can take."""
 
     def __init__(
         self,
@@ -72,12 +70,13 @@ class Cluster:
         *,
         chaos: bool = False,
     ) -> None:
-        """See the cluster from the process that ``supervisor`` supervises.
+        """Create the cluster view for the process that ``supervisor`` manages.
 
-        :param groups: a client of every group, by the group's name.
-        :param run_command: gives what to type on a replica's host to run it there.
-        :param doors: a client of every group for ``supervise`` alone, which even a
-            replica that hangs on purpose lets in; by default ``groups``.
+        :param groups: a client for each group, by group name.
+        :param run_command: returns the shell command that runs a replica on its host.
+        :param supervise_clients: a client for each group that is used only for
+            ``supervise`` calls, which even a paused or isolated replica accepts.
+            Defaults to ``groups``.
         """
         self._book = book
         self._seating = seating
@@ -92,16 +91,19 @@ class Cluster:
 
     @property
     def topology(self) -> Topology:
-        """The groups and their members, as they are known now."""
+        """The groups and their currently known members."""
         return self._book.topology
 
     @property
     def everyone(self) -> Topology:
-        """The same, and those whom only the configuration names: they may run."""
+        """The topology, plus replicas that only the configuration file lists.
+
+        Those replicas are not members, but they may be running.
+        """
         return self._book.everyone
 
     def seats(self, group: str) -> Seats | None:
-        """Who a group's members are by its log; None until one of them has said."""
+        """Return a group's members according to its log, or None if not yet known."""
         return self._book.seats(group)
 
     @property
@@ -114,16 +116,17 @@ class Cluster:
         return self._groups[self.topology.inventory.name]
 
     def stop(self) -> None:
-        """Close the connections to other processes, for good."""
+        """Permanently close the connections to other processes."""
         for group in self._clients:
             group.stop()
 
-    # --- How they are ----------------------------------------------------------------
+    # --- Status ----------------------------------------------------------------------
 
     async def statuses(self, names: Iterable[str] | None = None) -> list[Status]:
-        """Ask all replicas, or those of ``names``, at once; none is waited for long.
+        """Query the replicas ``names``, or all replicas, concurrently.
 
-        Of two that say that they lead a group the one with the higher term counts.
+        Each query has a short timeout. If two replicas claim to lead a group, only the
+        one with the higher term is reported as leader.
         """
         asked = self.everyone.names if names is None else names
         found = await gatherResults(
@@ -139,14 +142,14 @@ class Cluster:
         )
 
     async def group_statuses(self, group: str) -> list[Status]:
-        """Ask the members of a group.
+        """Return the status of each replica of a group.
 
         :raises Refused: ``not_found`` if there is no such group.
         """
         return await self.statuses(self.everyone.group(self._group(group).name).names)
 
     async def leader(self, group: str) -> str | None:
-        """Find the name of the replica that leads a group.
+        """Return the name of a group's leader, or None if it has no leader.
 
         :raises Refused: ``not_found`` if there is no such group.
         """
@@ -160,26 +163,26 @@ class Cluster:
         return await self._own_word(name)
 
     async def _own_word(self, name: str) -> Status:
-        """Ask a replica, over its own port, how it is."""
-        # Taken first: it may be removed while it is waited for.
+        """Query a replica on its own port, or report it as dead or unreachable."""
+        # Keep the topology now, because the replica may be removed during the wait.
         known = self.everyone
         answer = await self._answer(name)
         if answer is not None:
             return answer
-        # What cannot be reached may be dead, or it hangs: an earlier connection that
-        # was never answered is given up on just then.
+        # The request can fail in the same way whether the replica is dead or hung, so
+        # probe the port with a new connection.
         dead = await self._is_refused(name)
         return not_alive(known, name, "dead" if dead else "unreachable")
 
     async def _answer(self, name: str) -> Status | None:
-        """What a replica's own port says of it, None where it says nothing."""
+        """Query a replica on its own port, and return None if that fails."""
         try:
             return await self._status_by(name, name)
         except Refused:
             return None
 
     async def _is_refused(self, name: str) -> bool:
-        """Say whether nothing listens on a replica's port."""
+        """Return whether connections to a replica's port are refused."""
         endpoint = self._network.client(self._book.address_of(name))
         connecting = endpoint.connect(Factory.forProtocol(Knock))
         try:
@@ -191,7 +194,7 @@ class Cluster:
         return False
 
     async def _status_by(self, via: str, name: str) -> Status:
-        """Ask the process behind the port of ``via`` how one of its replicas is."""
+        """Request the status of replica ``name`` through the port of replica ``via``."""
         answer = await self._supervise(via, "status", name, STATUS_SECONDS_MAX)
         try:
             return msgspec.json.decode(answer, type=Status)
@@ -199,9 +202,10 @@ class Cluster:
             raise Refused("timeout", f"{via} answered what is no status") from None
 
     async def log_lines(self, name: str, lines: int) -> list[str]:
-        """Read the last lines of a replica's log, by the process that runs it.
+        """Read the last lines of a replica's log, through the process that runs it.
 
-        :raises Refused: ``not_found``, ``unavailable`` if no such process answers.
+        :raises Refused: ``not_found`` for an unknown replica, or ``unavailable`` if its
+            process does not respond.
         """
         self._require(name)
         if name in self.here:
@@ -215,11 +219,13 @@ class Cluster:
         )
         return msgspec.json.decode(answer, type=_Lines).lines
 
-    # --- What is done to them --------------------------------------------------------
+    # --- Killing, starting and membership --------------------------------------------
 
     async def control(self, verb: str, name: str) -> None:
-        """Do one of :data:`cartnet.shop.api.admin_commands.CONTROLS`; raises as its
-        method does."""
+        """Run one of :data:`cartnet.shop.api.admin_commands.CONTROLS` on a replica.
+
+        Raises the same errors as the method that implements the command.
+        """
         own = {"kill": self.kill, "start": self.start, "restart": self.restart}
         if verb in own:
             await own[verb](name)
@@ -227,10 +233,10 @@ class Cluster:
             await self.inject(cast("Fault", verb), name)
 
     async def kill(self, name: str) -> None:
-        """End a replica as a crash would.
+        """Kill a replica, as if it had crashed.
 
-        :raises Refused: ``not_found``, ``conflict`` if it is dead already,
-            ``unavailable`` if its process does not answer.
+        :raises Refused: ``not_found`` for an unknown replica, ``conflict`` if it is
+            already dead, or ``unavailable`` if its process does not respond.
         """
         self._require(name)
         if name in self.here:
@@ -242,10 +248,11 @@ class Cluster:
             await self._until(name, alive=False)
 
     async def start(self, name: str) -> None:
-        """Bring a dead replica back.
+        """Start a dead replica.
 
-        :raises Refused: ``not_found``, ``conflict`` if it is alive, ``unavailable`` if
-            it could not be started, or has no process that could.
+        :raises Refused: ``not_found`` for an unknown replica, ``conflict`` if it is
+            alive, or ``unavailable`` if it fails to start or no running process hosts
+            it.
         """
         self._require(name)
         if name in self.here and self._supervisor.status(name) is not None:
@@ -261,7 +268,10 @@ class Cluster:
             await self._until(name, alive=True)
 
     async def restart(self, name: str) -> None:
-        """Kill a replica if it lives, and bring it back; raises what those do."""
+        """Kill a replica if it is alive, then start it.
+
+        Raises the same errors as :meth:`kill` and :meth:`start`.
+        """
         self._require(name)
         if name in self.here:
             await self._supervisor.restart(name)
@@ -274,21 +284,24 @@ class Cluster:
             await self._until(name, alive=True)
 
     async def add_replica(self, group: str, address: str) -> Changed:
-        """See :meth:`Seating.add`; ``not_found`` if there is no such group."""
+        """Add a replica to a group. See :meth:`MembershipAdmin.add`.
+
+        :raises Refused: ``not_found`` if there is no such group.
+        """
         return await self._seating.add(self._group(group).name, address)
 
     async def remove_replica(self, name: str) -> Changed:
-        """See :meth:`Seating.remove`."""
+        """Remove a replica from its group. See :meth:`MembershipAdmin.remove`."""
         return await self._seating.remove(name)
 
-    # --- Faults, and who leads -------------------------------------------------------
+    # --- Fault injection and leadership transfer -------------------------------------
 
     async def inject(self, fault: Fault, name: str) -> None:
         """Pause, resume, isolate or heal a replica, wherever it runs.
 
-        :raises Refused: ``not_found``, ``forbidden`` where that is switched off,
-            ``conflict`` if it is so already or dead, ``unavailable`` if its process
-            does not answer.
+        :raises Refused: ``not_found`` for an unknown replica, ``forbidden`` if fault
+            injection is disabled, ``conflict`` if the replica is dead or already in
+            that state, or ``unavailable`` if its process does not respond.
         """
         self._require(name)
         require_chaos(self.chaos, fault)
@@ -296,9 +309,9 @@ class Cluster:
             await self._directly(fault, name)
 
     async def heal_all(self) -> list[str]:
-        """Heal every replica that is isolated; return their names.
+        """Heal all isolated replicas and return their names.
 
-        :raises Refused: ``forbidden`` where that is switched off.
+        :raises Refused: ``forbidden`` if fault injection is disabled.
         """
         require_chaos(self.chaos, "heal")
         names = self.everyone.names
@@ -306,7 +319,7 @@ class Cluster:
             [Deferred.fromCoroutine(self.inject("heal", name)) for name in names],
             consumeErrors=True,
         )
-        # A failure is a replica that is not isolated, is dead, or cannot be reached.
+        # Errors are expected from replicas that are not isolated, dead or unreachable.
         outcomes: list[tuple[bool, Any]] = list(healed)
         for _, outcome in outcomes:
             if isinstance(outcome, Failure) and not outcome.check(Refused):
@@ -314,11 +327,12 @@ class Cluster:
         return [name for name, (done, _) in zip(names, outcomes, strict=True) if done]
 
     async def transfer(self, group_name: str, target: str) -> None:
-        """Have a group's leader hand its office over to ``target``, gracefully.
+        """Transfer a group's leadership to ``target`` gracefully.
 
-        :raises Refused: ``not_found``, ``bad_request`` if it is no member, ``conflict``
-            if it leads already or is not alive, ``unavailable`` without a leader that
-            could, ``timeout`` if it did not take over.
+        :raises Refused: ``not_found`` for an unknown name, ``bad_request`` if
+            ``target`` is not a member, ``conflict`` if it already leads or is not
+            alive, ``unavailable`` if the group has no leader, or ``timeout`` if it does
+            not take over in time.
         """
         group = self._group(group_name)
         self._require(target)
@@ -351,13 +365,13 @@ class Cluster:
     async def _directly(
         self, command: str, name: str, more: dict[str, Any] | None = None
     ) -> None:
-        """Have the process of ``name`` do something, by that replica's own port."""
+        """Send a ``supervise`` command for replica ``name`` to that replica's own port."""
         if await self._answer(name) is None:
             raise await self._unanswered(name, "dead")
         await self._supervise(name, command, name, SUPERVISE_SECONDS_MAX, more)
 
     async def _host_of(self, name: str) -> str | None:
-        """Find a living replica of another name in the process that runs ``name``."""
+        """Find another live replica in the same process as ``name``, or return None."""
         others = [
             other
             for other in self.everyone.names
@@ -365,32 +379,32 @@ class Cluster:
         ]
         if not others:
             return None
-        # All at once: which process runs which replica stands in no configuration.
+        # The configuration does not say which process runs which replica, so try all.
         asked = [
             Deferred.fromCoroutine(self._status_by(other, name)) for other in others
         ]
         found: Any = await DeferredList(
             asked, fireOnOneCallback=True, consumeErrors=True
         )
-        # The first success, or all failures.
+        # DeferredList gives a tuple for the first success, or a list if all failed.
         return others[found[1]] if isinstance(found, tuple) else None
 
     async def _through_its_own_port(self, command: str, name: str) -> None:
         if await self._answer(name) is None:
             raise await self._unanswered(name, "dead already")
         await self._supervise(name, command, name, SUPERVISE_SECONDS_MAX)
-        # The reply leaves before it happens.
+        # The replica replies before it acts, so give it time to act.
         await deferLater(self._clock, 2 * SUPERVISE_REPLY_SECONDS)
 
     async def _unanswered(self, name: str, dead: str) -> Refused:
-        """Say why nothing is heard of a replica."""
+        """Return the error for a replica that does not respond: dead or unreachable."""
         if await self._is_refused(name):
             return Refused("conflict", f"{name} is {dead}")
         address = self._book.address_of(name)
         return Refused("unavailable", f"{name} at {address} does not answer")
 
     async def _until(self, name: str, *, alive: bool) -> None:
-        """Wait until a replica is, or is not, alive, but not for long."""
+        """Wait until a replica is alive (or not alive), or raise ``timeout``."""
         deadline = self._clock.seconds() + SUPERVISE_SECONDS_MAX
         while ((await self._own_word(name)).state == "alive") is not alive:
             if self._clock.seconds() > deadline:
@@ -398,7 +412,7 @@ class Cluster:
                 raise Refused("timeout", f"{name} {word}")
             await deferLater(self._clock, SUPERVISE_REPLY_SECONDS)
 
-    # --- Reaching them ---------------------------------------------------------------
+    # --- Remote calls and lookups ----------------------------------------------------
 
     async def _supervise(
         self,
@@ -446,7 +460,7 @@ def _leader_of(statuses: Iterable[Status]) -> str | None:
 
 
 def with_one_leader(statuses: list[Status]) -> list[Status]:
-    """Take the office from leaders whose group has one of a higher term."""
+    """Clear the role of any leader whose group has a leader with a higher term."""
     terms: dict[str, int] = {}
     for status in statuses:
         if status.role == "leader":

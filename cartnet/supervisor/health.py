@@ -1,4 +1,4 @@
-"""Facts about a whole process that its replicas and its console report to operators."""
+"""Process-wide health, which the replicas and the console report to operators."""
 
 from __future__ import annotations
 
@@ -19,16 +19,17 @@ if TYPE_CHECKING:
     from cartnet.shop.api.missing_shards import ShardCheck
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
-"""How long expiry dates are reused: statuses are requested four times a second."""
+"""How long expiry dates are cached. Statuses are requested four times a second."""
 
 
 @dataclass
 class ProcessHealth:
     """Missing shards, scheduled backups and certificates, as this process sees them.
 
-    :ivar shard_check: None where a database holds the shop, which checks its shards.
-    :ivar schedule: None if this process never makes backups.
-    :ivar read_expiries: reads the certificate files of this process.
+    :ivar shard_check: detects missing shards. None on PostgreSQL, where the engine
+        checks its own shards.
+    :ivar schedule: the backup schedule, or None if this process never makes backups.
+    :ivar read_expiries: reads the expiry dates of this process's certificate files.
     """
 
     seams: Seams
@@ -63,7 +64,10 @@ class ProcessHealth:
         return self._certificates
 
     def added_to(self, status: Status) -> Status:
-        """Return a replica's status with these facts, but no other replica's."""
+        """Return a replica's status with the process's health added.
+
+        The certificates of other replicas in the process are left out.
+        """
         if status.state != "alive":
             return status
         return replace(

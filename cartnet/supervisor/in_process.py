@@ -1,4 +1,7 @@
-"""Replicas that share this process: killing one is a simulated crash."""
+"""A supervisor that runs replicas in this process.
+
+Killing a replica simulates a crash.
+"""
 
 from __future__ import annotations
 
@@ -40,14 +43,15 @@ _FAULTS: Final[dict[str, Fault]] = {fault: fault for fault in FAULTS}
 
 @dataclass
 class _Place:
-    """Where one replica runs, incarnation after incarnation.
+    """The state of one replica across its successive incarnations.
 
-    :ivar replica: the living incarnation, if any.
-    :ivar ended: fires with None when the incarnation before has let go of everything.
-    :ivar starting: a new incarnation waits for that.
-    :ivar started: fires when the living incarnation has started, or is killed before.
-    :ivar due: its start, where that comes after a pause.
-    :ivar pause: for how many seconds it has waited last, and until when.
+    :ivar replica: the current incarnation, if any.
+    :ivar ended: fires when the previous incarnation has released its resources.
+    :ivar starting: whether a new incarnation is waiting for ``ended``.
+    :ivar started: fires when the current incarnation has started, and fails if it is
+        killed first.
+    :ivar start_timer: the timer of a delayed start, if any.
+    :ivar backoff: the length of the last start delay in seconds, and the time it ended.
     """
 
     replica: HostedReplica | None
@@ -59,7 +63,7 @@ class _Place:
 
     @property
     def waits(self) -> bool:
-        """Whether its replica is claimed, and starts after a pause."""
+        """Whether the replica is claimed and waiting for a delayed start."""
         return self.due is not None and self.due.active()
 
     def wait_no_longer(self) -> None:
@@ -68,10 +72,10 @@ class _Place:
 
 
 class InProcess:
-    """Hosts replicas made by ``make`` in this process.
+    """Runs replicas in this process's reactor, creating them with ``make``.
 
-    :ivar names: the replicas that it hosts, dead or alive.
-    :ivar chaos: whether they may be paused and isolated.
+    :ivar names: the hosted replicas, whether running or not.
+    :ivar chaos: whether replicas may be paused and isolated.
     """
 
     def __init__(
@@ -87,12 +91,12 @@ class InProcess:
         chaos: bool = False,
         complete: Callable[[Status], Status] = lambda status: status,
     ) -> None:
-        """Host ``names``, all of them dead at first.
+        """Host the replicas ``names``, without starting them yet.
 
-        :param emptied: called each time the last living replica has been killed, or has
-            failed: then with the reason. A process that nobody could reach any more
-            ends then.
-        :param complete: adds facts about the whole process to a replica's status.
+        :param on_empty: called whenever the last running replica is killed (with None)
+            or fails (with the reason). A process that has no other open port exits
+            then.
+        :param add_health: adds process-wide health to a replica's status.
         """
         self.names = tuple(names)
         self._clock = clock
@@ -106,13 +110,13 @@ class InProcess:
         self._stopping = False
         self._places = {name: _Place(None, succeed(None)) for name in names}
 
-    # --- The process's start and end -------------------------------------------------
+    # --- Process start and shutdown --------------------------------------------------
 
     def claim(self) -> None:
-        """Make every replica and claim its lock, file and port.
+        """Create every replica and claim its lock, file and port.
 
-        :raises cartnet.replication.storage.StartError: for the first that cannot be
-            had; those claimed before it are let go.
+        :raises cartnet.replication.storage.StartError: if a claim fails. The replicas
+            that were already claimed are released.
         """
         try:
             for name in self.names:
@@ -125,9 +129,9 @@ class InProcess:
             raise
 
     async def start_claimed(self) -> None:
-        """Start all replicas that :meth:`claim` claimed, side by side.
+        """Start all claimed replicas concurrently.
 
-        :raises Exception: what the first of them to fail raised; all are started.
+        :raises Exception: the first replica's failure, after all starts have finished.
         """
         claimed = [
             (name, place.replica)
@@ -144,12 +148,12 @@ class InProcess:
                 result.raiseException()
 
     def stop(self) -> Deferred[None]:
-        """Stop all replicas in order; those that take too long are cut off."""
+        """Shut down all replicas gracefully, and crash any that take too long."""
         self._stopping = True
         return Deferred.fromCoroutine(self._stop())
 
     async def _stop(self) -> None:
-        # A request in one replica's hand may need all the others: none stops before.
+        # Drain all before stopping any: an in-flight request may need the others.
         deadline = self._clock.seconds() + STOP_SECONDS_MAX
         living = [p.replica for p in self._places.values() if p.replica is not None]
         drained = DeferredList(
@@ -180,7 +184,7 @@ class InProcess:
                 maybeDeferred(replica.crash).addErrback(self._unexpected)
 
     def _shared(self, name: str) -> bool:
-        """Whether some member of a replica's group is another process's."""
+        """Return whether another process runs a member of this replica's group."""
         return not {*self._topology.group_of(name).names} <= {*self.names}
 
     # --- One replica -----------------------------------------------------------------
@@ -206,11 +210,11 @@ class InProcess:
         return Deferred.fromCoroutine(self._start(name))
 
     async def _start(self, name: str, waits: str | None = None) -> None:
-        """Start a replica, after a pause where it ``waits`` for something."""
+        """Start a replica. If ``waits`` gives a reason to wait, back off first."""
         require_hosted(name, self.names)
         place = self._places[name]
         if place.waits:
-            # Whoever asks for it now does not want to wait.
+            # An explicit start replaces a pending delayed start.
             self._crash(place)
         if place.replica is not None:
             raise Refused("conflict", f"{name} is alive")
@@ -220,7 +224,7 @@ class InProcess:
             raise Refused("unavailable", "this process is stopping")
         place.starting = True
         try:
-            # Two incarnations must never have one file open.
+            # Two incarnations must never have the same file open.
             await observe(place.ended)
             if self._stopping:
                 raise Refused("unavailable", "this process is stopping")
@@ -278,7 +282,7 @@ class InProcess:
             raise Refused("conflict", f"{name} is dead")
         return place.replica
 
-    # --- Asked for by other processes ------------------------------------------------
+    # --- Requests from other processes -----------------------------------------------
 
     async def call(
         self,
@@ -288,12 +292,13 @@ class InProcess:
         target: str | None = None,
         lines: int = LOG_LINES_DEFAULT,
     ) -> object:
-        """Do what another process asks through a replica port (``supervise``).
+        """Handle a ``supervise`` call that another process sent to a replica's port.
 
-        What ends the replica whose own port ``via`` it came by happens a moment later,
-        since the reply has to leave first.
+        ``via`` is the replica whose port received the call. A command that would close
+        that port is delayed briefly, so that the reply is sent first.
 
-        :raises Refused: ``bad_request``, or as the command itself is refused.
+        :raises Refused: ``bad_request`` for an invalid call, or the command's own
+            error.
         """
         if replica is None:
             raise Refused("bad_request", f"supervise {command} needs a replica's name")
@@ -369,9 +374,12 @@ class InProcess:
     async def _until_started(
         self, place: _Place, replica: HostedReplica, name: str
     ) -> None:
-        """Wait for a start, or for a kill: a start that was killed never ends.
+        """Start the replica, and wait until it has started or is killed.
 
-        :raises Refused: ``unavailable``.
+        The slot has its own Deferred, because a killed replica's ``start()`` never
+        fires.
+
+        :raises Refused: ``unavailable`` if the replica is killed while starting.
         """
         place.started = started = Deferred[None]()
 
@@ -390,7 +398,7 @@ class InProcess:
         await started
 
     def _next_pause(self, place: _Place) -> float:
-        """Twice the last one, unless that was long ago."""
+        """Return the next start delay: double the last one, unless that was long ago."""
         now = self._clock.seconds()
         seconds, until = place.pause
         seconds = 0.0 if now > until + REOPEN_SECONDS_MAX else 2 * seconds
@@ -401,15 +409,16 @@ class InProcess:
     def _crash(
         self, place: _Place, why: str = "it was killed before it had started"
     ) -> None:
-        """End the living incarnation at once; ``ended`` is when it has let go.
+        """Crash the current incarnation. ``slot.ended`` fires once it is released.
 
-        :param why: told to who waits for its start.
+        :param reason: the error message for a caller that is waiting for it to start.
         """
         place.wait_no_longer()
         replica, place.replica = place.replica, None
         assert replica is not None
         place.ended = maybeDeferred(replica.crash).addErrback(self._unexpected)
-        # Who waited for the start may start another one at once: after that end.
+        # Do this after setting ``ended``: the caller may start a new incarnation at
+        # once.
         if place.started is not None and not place.started.called:
             place.started.errback(Failure(Refused("unavailable", why)))
 

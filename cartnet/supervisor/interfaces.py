@@ -1,4 +1,4 @@
-"""What a supervisor offers, and what the replicas that it hosts must offer it."""
+"""The interfaces of a supervisor and of the replicas that it hosts."""
 
 from __future__ import annotations
 
@@ -18,117 +18,120 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 ReadLog: TypeAlias = Callable[[str, int], Deferred[list[str]]]
-"""Reads, off the reactor, so many of the last lines of a replica's log, at most."""
+"""Reads the last lines of a replica's log in a thread, given its name and a count."""
 
 
 class HostedReplica(Protocol):
-    """One incarnation of a replica: claimed, started, then crashed or stopped once."""
+    """One incarnation of a replica: claimed, started, then crashed or stopped."""
 
     @property
     def failed(self) -> Deferred[Any]:
-        """Fires, with the reason, when the replica has to stop by itself.
+        """Fires with the reason if the replica has to stop itself.
 
-        The supervisor then calls :meth:`crash`. It stays silent otherwise.
+        The supervisor then calls :meth:`crash`. It never fires in any other case.
         """
 
     @property
     def gate(self) -> Gate:
-        """Where it is paused and isolated."""
+        """The gate through which the replica is paused and isolated."""
 
     @property
     def begins_anew(self) -> bool:
-        """Whether, after it has failed, another incarnation is to start at once."""
+        """Whether to start a new incarnation immediately after this one has failed."""
 
     @property
     def tries_again(self) -> bool:
-        """Whether, after it has failed, another one is to start after a pause."""
+        """Whether to start a new incarnation, with backoff, after this one has failed."""
 
     waits: str | None
-    """What it waits for while it is claimed and not started yet, if anything."""
+    """The reason why the replica's start is being delayed, or None."""
 
     def claim(self) -> None:
-        """Take the lock, the file and the port, without waiting.
+        """Acquire the replica's lock, file and port without blocking.
 
-        :raises cartnet.replication.storage.StartError: with one line that says what to
-            do.
+        :raises cartnet.replication.storage.StartError: with a one-line message that
+            says what to do.
         """
 
     def start(self) -> Deferred[None]:
-        """Open what was claimed and take part in the group."""
+        """Open the claimed resources and join the group."""
 
     def crash(self) -> Deferred[None]:
-        """End as by ``kill -9``: connections aborted, nothing happens after it.
+        """Stop as ``kill -9`` would: abort all connections and do nothing more.
 
-        All of that has been brought about when this returns; the Deferred fires when
-        threads and files are free too, so that a new incarnation may open them. Also
-        called on a replica that is merely claimed, that is starting, or that failed.
+        The replica is dead when this returns. The Deferred fires when its threads and
+        files are released too, so that a new incarnation may open them. This may also
+        be called on a replica that is only claimed, is still starting, or has failed.
         """
 
     def drain(self) -> Deferred[None]:
-        """Take no new requests from outside; fire when those in hand are answered."""
+        """Stop accepting client requests, and fire when in-flight ones are answered."""
 
     def stop(self, *, hand_over: bool = True) -> Deferred[None]:
-        """End in order; nothing acknowledged or in hand is lost.
+        """Shut down gracefully, losing no acknowledged or in-flight request.
 
-        :param hand_over: whether a leader is to see to a successor first; in vain
-            where every member of its group is stopped.
+        :param hand_over: whether a leader should transfer leadership first. That is
+            pointless if the whole group is stopping.
         """
 
     def status(self) -> Status:
-        """Say how it is; its ``state`` is ``dead`` only while it ``waits``."""
+        """Return the status. Its ``state`` is ``dead`` only while the start is delayed."""
 
     def transfer(self, target: str) -> None:
-        """Begin to hand its office over; refuse where that cannot begin."""
+        """Begin a leadership transfer, or raise ``Refused`` if that is not possible."""
 
 
 class Supervisor(Protocol):
-    """The replicas that this process answers for.
+    """Manages the replicas that this process is responsible for.
 
-    Names of other replicas are refused with ``not_found``, what a replica's state
-    forbids with ``conflict``.
+    Methods raise ``not_found`` for any other replica, and ``conflict`` if the replica's
+    state does not allow the operation.
     """
 
     @property
     def names(self) -> Sequence[str]:
-        """The replicas, in the configuration's order."""
+        """The replicas' names, in configuration order."""
 
     def status(self, name: str) -> Status | None:
-        """Say how a replica is; None where it lives and has to be asked itself."""
+        """Return a replica's status, or None if it must be queried on its own port."""
 
     def kill(self, name: str) -> Deferred[None]:
-        """End a living replica as a crash would; it is dead when this returns."""
+        """Kill a running replica, as if it had crashed. It is dead when this returns."""
 
     def start(self, name: str) -> Deferred[None]:
-        """Bring a dead replica back."""
+        """Start a dead replica."""
 
     def restart(self, name: str) -> Deferred[None]:
-        """Kill a replica if it lives, and bring it back."""
+        """Kill a replica if it is running, then start it."""
 
     def inject(self, fault: Fault, name: str) -> bool:
-        """Begin or end a fault of a living replica.
+        """Begin or end a fault on a running replica.
 
-        Say False, having done nothing, where it has to be asked itself.
+        Return False, and do nothing, if the request must go to the replica's own port.
         """
 
     def transfer(self, name: str, target: str) -> bool:
-        """Have a leader begin to hand over to ``target``; False as for a fault."""
+        """Make the leader ``name`` begin a leadership transfer to ``target``.
+
+        Return False, and do nothing, if the request must go to the replica's own port.
+        """
 
     def log_lines(self, name: str, lines: int) -> Deferred[list[str]]:
-        """Read the last lines of a replica's log, whether it lives or not."""
+        """Read the last lines of a replica's log, whether or not it is running."""
 
     def stop(self) -> Deferred[None]:
-        """Stop all replicas in order, and start none from now on."""
+        """Shut down all replicas gracefully, and reject any later start."""
 
 
 def require_hosted(name: str, names: Sequence[str]) -> None:
-    """Refuse the name of a replica that is not among ``names``."""
+    """Raise ``not_found`` unless ``name`` is one of ``names``."""
     if name not in names:
         listed = ", ".join(names)
         raise Refused("not_found", f"no replica here is called {name}; here: {listed}")
 
 
 def observe(deferred: Deferred[T]) -> Deferred[T]:
-    """Make a Deferred that ends as ``deferred`` does; both may be waited for."""
+    """Return a new Deferred with the same result, leaving ``deferred`` unchanged."""
     observer: Deferred[T] = Deferred()
 
     def succeeded(result: T) -> T:

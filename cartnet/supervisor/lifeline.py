@@ -1,8 +1,8 @@
-"""What ties a child process to the one that supervises it: two pipes.
+"""Two pipes that connect a child process to its supervisor.
 
-The child's standard input is a pipe that nothing is ever written to: it ends when the
-supervisor does, however that happens, and then the child stops. On file descriptor 3
-the child says, once, that its replica has started.
+The child's standard input is a pipe that is never written to. It closes when the
+supervisor exits for any reason, and the child then stops. The child writes one line to
+file descriptor 3 when its replica has started.
 """
 
 from __future__ import annotations
@@ -16,17 +16,17 @@ from typing import Final
 from cartnet.base.limits import STOP_SECONDS_MAX
 
 SUPERVISED: Final = "CARTNET_SUPERVISED"
-"""Set in the environment of a child that a supervisor waits for."""
+"""An environment variable that is set in supervised child processes."""
 
 STARTED_FD: Final = 3
 STARTED: Final = b"started\n"
 
 
 def hold(fd: int = 0) -> None:
-    """Stop this process as SIGTERM does when the pipe ``fd`` ends.
+    """Send SIGTERM to this process when the pipe ``fd`` closes.
 
-    A thread waits for it, so that it also holds before a reactor runs and while one is
-    busy. A process that does not stop in time is ended.
+    A thread watches the pipe, so this also works before the reactor starts and while it
+    is busy. If the process does not stop in time, it exits forcibly.
     """
     threading.Thread(target=_wait_for_end, args=(fd,), daemon=True).start()
 
@@ -41,7 +41,7 @@ def _wait_for_end(fd: int) -> None:
 
 
 def report_started() -> None:
-    """Tell the supervisor that the replica has started; nothing where there is none."""
+    """Report to the supervisor, if there is one, that the replica has started."""
     if os.environ.pop(SUPERVISED, None) is None:
         return
     with suppress(OSError):

@@ -1,4 +1,4 @@
-"""Adds replicas to a group and removes them, by way of its leader."""
+"""Adds and removes replicas by sending requests to their group's leader."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ if TYPE_CHECKING:
 
 
 class Changed(msgspec.Struct, frozen=True):
-    """Who was added or removed, and what the configuration should say from now on.
+    """The result of a membership change, with the new line for the configuration.
 
-    :ivar already: whether who was to be added was a member before.
+    :ivar already: whether the replica to be added was already a member.
     """
 
     name: str
@@ -35,11 +35,12 @@ class Changed(msgspec.Struct, frozen=True):
 
 
 class Seating:
-    """Refuses what only the configuration shows to be wrong; leaders see to the rest.
+    """Checks membership changes against the configuration, then requests them.
 
-    Both changes may be asked for again where their outcome is unknown.
+    The group's leader does the remaining checks. Adding and removing are both safe to
+    retry when their outcome is unknown.
 
-    :param groups: a client of every group, by the group's name.
+    :param groups: a client for each group, by group name.
     """
 
     def __init__(
@@ -50,10 +51,10 @@ class Seating:
         self._groups = groups
 
     async def add(self, group: str, address: str) -> Changed:
-        """Make the replica at ``address`` a learner, which votes once it has caught up.
+        """Add the replica at ``address`` as a learner. It votes once it has caught up.
 
-        :raises Refused: ``bad_request`` for what is no address, ``conflict`` where it
-            cannot be that replica's, or as the leader does.
+        :raises Refused: ``bad_request`` for a malformed address, ``conflict`` if the
+            address cannot be used, or the leader's error.
         """
         self._require_changeable()
         try:
@@ -75,9 +76,9 @@ class Seating:
         return self._changed(group, name, already=already)
 
     async def remove(self, name: str) -> Changed:
-        """Take a replica out of its group, for good.
+        """Permanently remove a replica from its group.
 
-        :raises Refused: ``not_found``, or as the leader does.
+        :raises Refused: ``not_found`` for an unknown replica, or the leader's error.
         """
         self._require_changeable()
         for group in self._book.topology.groups:
@@ -112,7 +113,7 @@ class Seating:
                 )
 
     def _name_for(self, group_name: str, address: str) -> str:
-        """The name of the member at ``address``, else the next that is free."""
+        """Return the name of the member at ``address``, or else the next unused name."""
         book, source = self._book, self._plan.configuration.source
         group = book.topology.group(group_name)
         free = group.name_at(group.places)
@@ -150,10 +151,11 @@ class Seating:
 
 
 def warn_of_other_members(book: Book, source: str, warn: Callable[[str], None]) -> None:
-    """Compare each group's line in ``source`` with the first that is heard of its log.
+    """Warn if the configuration file ``source`` lists other members than the log.
 
-    It is no reason to refuse a start: the log may be that of a replica that was down
-    while the members changed.
+    Each group is compared once, when its members first become known. A mismatch does
+    not prevent a start, because the log may come from a replica that was down while the
+    members changed.
     """
     unheard = list(book.filed.groups)
 

@@ -1,6 +1,6 @@
-"""The cartnet command.
+"""The ``cartnet`` command.
 
-The checks that it runs are in verification.
+The checks behind ``cartnet check`` are in :mod:`cartnet.verification`.
 
 Read in this order::
 

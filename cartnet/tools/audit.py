@@ -1,4 +1,4 @@
-"""A line in this host's audit log for a tool that reads or replaces a whole shop."""
+"""Writes an audit log entry for commands that read or replace a whole shop."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ if TYPE_CHECKING:
 def audited(
     logs: Path, warn: Callable[[str], object], what: str, **args: object
 ) -> Iterator[None]:
-    """Note how it has ended; a log that cannot be written keeps nobody from it."""
+    """Record the block's outcome in this host's audit log.
+
+    If the log cannot be written, the command still runs and ``warn`` is called.
+    """
     outcome = "failed"
     try:
         yield
@@ -35,5 +38,5 @@ def audited(
 def _user() -> str:
     try:
         return pwd.getpwuid(os.getuid()).pw_name
-    except KeyError:  # As in containers.
+    except KeyError:  # In a container, the uid may have no passwd entry.
         return f"uid {os.getuid()}"

@@ -1,5 +1,4 @@
-"""``cartnet import-catalog`` and ``cartnet export-catalog``: a shop's own file becomes
-the catalogue, and comes back."""
+"""``cartnet import-catalog`` and ``cartnet export-catalog``."""
 
 from __future__ import annotations
 
@@ -32,13 +31,14 @@ if TYPE_CHECKING:
 
 
 class File:
-    """A file that is to become the catalogue, and what the command line says of it."""
+    """A catalogue file to import, with the options that control how it is read."""
 
     def __init__(
         self, path: Path, columns: str | None, stock: int | None, prices: Whole | None
     ) -> None:
-        """
-        :raises ToolError: there is none, or ``columns`` says nothing of columns.
+        """Load the file's bytes.
+
+        :raises ToolError: if the file cannot be read or ``columns`` is invalid.
         """
         self._path = path
         self._stock = stock
@@ -54,9 +54,9 @@ class File:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
     def read(self, unit: PriceUnit) -> None:
-        """Read the file for a shop whose prices have the given unit.
+        """Parse the file for a shop with the given currency.
 
-        :raises ToolError: something is wrong with it.
+        :raises ToolError: if the file has errors.
         """
         try:
             self._reading = read_catalogue(
@@ -70,10 +70,11 @@ class File:
     def plan(
         self, known: Iterable[DescribedItem], unit: Callable[[], PriceUnit]
     ) -> Plan:
-        """Hold it against all items there are.
+        """Compare the file with the shop's current items, and return the changes.
 
-        :param unit: asks for the unit of the shop's prices.
-        :raises ToolError: something is wrong with it.
+        :param unit: fetches the shop's currency. Called only if the file is not yet
+            parsed.
+        :raises ToolError: if the file has errors.
         """
         if self._reading is None:
             self.read(unit())
@@ -83,7 +84,7 @@ class File:
         return planned
 
     def _judge(self, reading: Reading) -> None:
-        """Raise a ToolError that names all that is wrong, if anything is."""
+        """Raise a ToolError that lists the file's errors, if it has any."""
         errors = reading.errors
         if not errors.count:
             return
@@ -100,15 +101,15 @@ class File:
 def bring(
     parsed: Namespace, configuration: Configuration, progress: Callable[[str], object]
 ) -> list[str]:
-    """Have a file count as the catalogue; return lines that say what came of it.
+    """Import a catalogue file, and return the lines of the report.
 
-    :param parsed: the command line.
-    :param progress: is told how far it is.
-    :raises ToolError: that cannot be done.
+    :param parsed: the parsed command line.
+    :param progress: called with progress messages.
+    :raises ToolError: if the import fails.
     """
     file = File(parsed.file, parsed.columns, parsed.stock, parsed.prices)
     if parsed.url is None and configuration.shop.decimals is not None:
-        # What is wrong with it is said before anybody is asked for anything.
+        # Report errors in the file before connecting to the shop.
         file.read(PriceUnit(configuration.shop.decimals, configuration.shop.currency))
     run_id = urandom(8).hex()
 
@@ -140,10 +141,10 @@ def bring(
 
 
 def export(parsed: Namespace, configuration: Configuration) -> bytes:
-    """Return the catalogue as a file, which can be imported again.
+    """Return the catalogue as a CSV file that can be imported again.
 
-    :param parsed: the command line.
-    :raises ToolError: it cannot be had.
+    :param parsed: the parsed command line.
+    :raises ToolError: if the catalogue cannot be fetched.
     """
 
     def job(asking: Asking, shop: Shop) -> bytes:

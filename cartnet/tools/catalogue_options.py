@@ -1,5 +1,7 @@
-"""What ``import-catalog`` and ``export-catalog`` can be told, apart because the reader
-of files loads slowly."""
+"""The options of ``import-catalog`` and ``export-catalog``.
+
+They are in a separate module because the spreadsheet readers are slow to import.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A catalogue on its way into the inventory: as a whole, or not at all."""
+"""Uploads a catalogue to the inventory as one atomic import."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``cartnet certs``: certificates for a cluster whose owner has no authority to ask."""
+"""``cartnet certs``: creates a certificate authority and TLS certificates."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ AUTHORITY_DAYS: Final = 10 * 365
 
 
 def make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[str]:
-    """Make what is missing in a folder: an authority, and a certificate for each name.
+    """Create the authority and a certificate for each name, unless they exist.
 
-    :param days: for so long new certificates hold; the authority does for ten years.
-    :returns: the names of those that were made.
-    :raises ToolError: a file cannot be read or written, or is no key.
+    :param days: the validity of new certificates. The authority is valid for ten years.
+    :returns: the names of the certificates that were created.
+    :raises ToolError: if a file cannot be read or written, or a key is invalid.
     """
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -73,16 +73,16 @@ def _make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[s
 def _load_authority(
     folder: Path,
 ) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKey]:
-    """Return the authority whose key is in the folder, and that key.
+    """Return the authority's certificate and private key from the folder.
 
-    :raises ValueError: there is none, or it has expired.
+    :raises ValueError: if the key does not match, or the authority has expired.
     """
     key = serialization.load_pem_private_key(
         (folder / f"{AUTHORITY}-key.pem").read_bytes(), None
     )
     if not isinstance(key, ec.EllipticCurvePrivateKey):
         raise ValueError(f"{AUTHORITY}-key.pem is none of this tool's keys")
-    # The file has two authorities while one replaces the other.
+    # The file holds two certificates while the authority is being rotated.
     for authority in read_certificates(folder / f"{AUTHORITY}.pem"):
         if authority.public_key() == key.public_key():
             break
@@ -116,7 +116,10 @@ def _certificate(
     issuer_key: ec.EllipticCurvePublicKey,
     days: int,
 ) -> x509.CertificateBuilder:
-    """Begin one with all that strict clients want, such as Python from 3.13 on."""
+    """Start a certificate with the extensions that strict clients require.
+
+    Python 3.13 and later is such a client.
+    """
     now = datetime.now(UTC)
     return (
         x509.CertificateBuilder()
@@ -124,7 +127,7 @@ def _certificate(
         .issuer_name(issuer)
         .public_key(key)
         .serial_number(x509.random_serial_number())
-        # Clocks differ.
+        # Allow for clock skew.
         .not_valid_before(now - timedelta(hours=1))
         .not_valid_after(now + timedelta(days=days))
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)

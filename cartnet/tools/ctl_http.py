@@ -1,7 +1,7 @@
-"""``cartnet ctl --url``: admin commands over a console's HTTP API.
+"""``cartnet ctl --url``: runs admin commands through a console's HTTP API.
 
-What is typed and what is shown are the admin line's own; only the cluster behind them
-is reached by another way.
+The commands and their output are those of the admin line. Only the way of reaching the
+cluster differs.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class GroupSeen(msgspec.Struct):
 
 
 class Seen(msgspec.Struct):
-    """As much of a console's report of the cluster as is shown here."""
+    """The fields of the console's ``GET /cluster`` response that ``ctl`` uses."""
 
     cluster: str
     groups: tuple[GroupSeen, ...]
@@ -36,7 +36,7 @@ class Seen(msgspec.Struct):
 
 
 class WebInventory:
-    """The inventory's calls, as far as the admin line makes them."""
+    """Maps the admin line's inventory calls to HTTP requests."""
 
     def __init__(self, web: Web) -> None:
         self._web = web
@@ -66,8 +66,8 @@ class WebInventory:
         except Refused as refused:
             if refused.code not in {"not_found", "unavailable", "bad_request"}:
                 raise
-        # Release 0.1.0 can only set all of an item, as can an inventory that is being
-        # upgraded from it.
+        # Release 0.1.0 can only replace a whole item. The same goes for an inventory
+        # that is still being upgraded from it.
         inventory = await self._web.ask("GET", "/inventory")
         for known in inventory["items"]:
             if known["id"] == item:
@@ -78,7 +78,7 @@ class WebInventory:
 
 
 class WebCluster:
-    """A cluster behind a console (:class:`cartnet.ops.admin.commands.Commanded`)."""
+    """Implements :class:`cartnet.ops.admin.commands.Commanded` over HTTP."""
 
     def __init__(self, web: Web, topology: Topology) -> None:
         self.topology = self.everyone = topology
@@ -104,7 +104,7 @@ class WebCluster:
             try:
                 await self.control("heal", status.name)
             except Refused as refused:
-                # It is not isolated, but out of reach.
+                # The replica is unreachable for some other reason than isolation.
                 if refused.code not in ("conflict", "unavailable"):
                     raise
             else:
@@ -136,9 +136,9 @@ def _on_a_host() -> Refused:
 async def command(
     reactor: Any, url: str, password: str, words: Sequence[str], seconds_max: float
 ) -> tuple[str, bool]:
-    """Give the reply to one admin command, and say whether it succeeded.
+    """Run one admin command, and return its reply and whether it succeeded.
 
-    :raises ToolError: if no console answers, or it lets the operator not in.
+    :raises ToolError: if the console does not respond or the login fails.
     """
     web = Web(reactor, url, seconds_max)
     try:
@@ -193,7 +193,7 @@ def _topology(seen: Seen) -> Topology:
 
 
 def _segment(name: str) -> str:
-    """A name as a path's segment; no name that fits one needs an escape."""
+    """Return a name for use in a URL path. Valid names never need escaping."""
     if not name.replace("-", "").replace("_", "").replace(".", "").isalnum():
         raise Refused("not_found", f"no replica or group is called {name}")
     return name

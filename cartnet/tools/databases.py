@@ -1,7 +1,7 @@
-"""``cartnet databases``: what every replica's file holds.
+"""``cartnet databases``: shows the tables in each replica's file.
 
-On read-only connections, which take no lock that a running replica waits for and copy
-nothing back from its write-ahead log.
+The connections are read-only. They take no lock that would block a running replica, and
+never checkpoint its write-ahead log.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ _LONG_HEX: Final = re.compile(r"([0-9a-fA-F]{8})[0-9a-fA-F]{24,}")
 
 
 def describe(configuration: Configuration, rows_max: int) -> Iterator[str]:
-    """Give, line by line, every file's tables, their row counts and a few rows.
+    """Yield lines that list each file's tables, row counts and first rows.
 
-    :param rows_max: how many rows of a table.
-    :raises ToolError: if there is no file at all, or this user may not look.
+    :param rows_max: the number of rows to show per table.
+    :raises ToolError: if there are no files, or the folder cannot be read.
     """
     found = present(configuration)
     for name in configuration.topology.names:
@@ -57,9 +57,9 @@ def _file(path: Path, rows_max: int) -> Iterator[str]:
 
 
 def connected(module: Any, path: Path) -> Any:
-    """Open a file to read it, whoever is writing to it."""
-    # A running replica has a write-ahead log. Without one nothing can change, and an
-    # immutable file is read without leaving files of our own beside it.
+    """Open a replica's file read-only, even while the replica is running."""
+    # A running replica has a write-ahead log. Without one the file cannot change, and
+    # opening it as immutable avoids creating -wal and -shm files next to it.
     resting = not path.with_name(path.name + "-wal").exists()
     mode = "mode=ro&immutable=1" if resting else "mode=ro"
     return module.connect(
@@ -82,7 +82,7 @@ def _table(connection: Any, table: str, rows_max: int) -> Iterator[str]:
 
 
 def _shown(value: object) -> str:
-    """A value on one line, cut; hashes of passwords and sessions never whole."""
+    """Format a value as one short line, truncating password and session hashes."""
     if value is None:
         return "NULL"
     if isinstance(value, bytes):

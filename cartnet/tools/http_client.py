@@ -1,4 +1,4 @@
-"""The console's HTTP API as a tool uses it: one operator's session, through treq."""
+"""A client of the console's HTTP API that logs in as the operator."""
 
 from __future__ import annotations
 
@@ -37,15 +37,16 @@ _LOST: Final = (ConnectError, ConnectionClosed, ResponseFailed, TransmissionFail
 
 
 class Web:
-    """One session at a console.
+    """One login session at a console.
 
-    :ivar url: where the console is, such as ``http://127.0.0.1:8080``.
+    :ivar url: the console's base URL, such as ``http://127.0.0.1:8080``.
     """
 
     def __init__(self, reactor: Any, url: str, seconds_max: float) -> None:
-        """
-        :param seconds_max: how long an answer is waited for.
-        :raises ToolError: ``url`` is none of a console.
+        """Create a client without connecting yet.
+
+        :param seconds_max: the timeout of each request.
+        :raises ToolError: if ``url`` is not a valid console URL.
         """
         self.url = _origin(url)
         self._reactor = reactor
@@ -56,7 +57,7 @@ class Web:
         self._session: str | None = None
 
     async def log_in(self, password: str) -> None:
-        """Become the operator; raises as :meth:`ask`."""
+        """Log in as the operator. Raises the same errors as :meth:`request`."""
         credentials = {"username": "operator", "password": password}
         answer = await self.ask("POST", "/session", credentials)
         try:
@@ -65,7 +66,7 @@ class Web:
             raise ConnectionError("what answered is no console") from None
 
     async def close(self) -> None:
-        """Log out, where the console still listens, and hang up."""
+        """Log out, if the console is still reachable, and close the connections."""
         if self._session is not None:
             with suppress(Refused, OSError):
                 await self.ask("DELETE", "/session")
@@ -78,11 +79,12 @@ class Web:
         body: Mapping[str, Any] | None = None,
         key: str | None = None,
     ) -> Any:
-        """Make one request; return its answer's JSON.
+        """Send one request and return the decoded JSON response.
 
-        :param path: below ``/api/v1``.
-        :raises Refused: with the console's error.
-        :raises OSError: the connection failed, took too long, or is no console's.
+        :param path: the path relative to ``/api/v1``.
+        :raises Refused: if the console returns an error.
+        :raises OSError: if the connection fails or times out, or the server is not a
+            console.
         """
         headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
         if self._session is not None:
@@ -124,9 +126,11 @@ class Web:
 
 
 def _origin(url: str) -> str:
-    """Give a console's address, as treq takes it: no IPv6 address, for one.
+    """Return the scheme, host and port of ``url`` in a form that treq accepts.
 
-    :raises ToolError: it is none.
+    treq does not accept IPv6 addresses, for example.
+
+    :raises ToolError: if ``url`` is not a usable console URL.
     """
     try:
         address = URL.fromText(url).replace(path=(), query=(), fragment="").to_uri()
@@ -150,7 +154,7 @@ def _origin(url: str) -> str:
 
 
 def _why(error: Exception) -> str:
-    """What a connection failed by, in words."""
+    """Describe a connection error in plain words."""
     if isinstance(error, (ResponseFailed, TransmissionFailed)) and error.reasons:
         error = error.reasons[0].value
     if isinstance(error, VerificationError):
@@ -195,8 +199,8 @@ class WebBalancer:
 
         async def all_of_them() -> list[Answer]:
             asked = [Deferred.fromCoroutine(self._call(each)) for each in requests]
-            # All have ended before the first failure is raised: nothing that another
-            # connection sends again is still on its way.
+            # Wait for all before raising the first failure, so that no request is still
+            # in flight when it is retried on another connection.
             ended = DeferredList(asked, consumeErrors=True)
             results: list[tuple[bool, Any]] = await ended
             for _, result in results:
@@ -237,5 +241,5 @@ class WebBalancer:
 
 
 def item_path(item: str) -> str:
-    """Where an item is, below the API."""
+    """Return an item's path, relative to ``/api/v1``."""
     return f"/inventory/{quote(item, safe='')}"

@@ -1,4 +1,4 @@
-"""A blocking connection to a balancer, for tools that do one thing and end."""
+"""A blocking line protocol connection to a balancer, for one-off commands."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ CONNECT_SECONDS_MAX: Final = 3.0
 
 
 def connect(address: str, configuration: Configuration | None) -> socket.socket:
-    """Connect to a replica's port, by TLS where the cluster speaks it.
+    """Connect to a replica's port, using TLS if the cluster is configured for it.
 
-    Failing that it is in clear on this machine, and with a replica that takes no TLS
-    while that is only offered.
+    If the handshake fails, fall back to plain text in two cases: the replica is on this
+    machine, or it does not support TLS and TLS is only ``offered``.
 
-    :raises OSError: nobody answers, or nobody who can be believed.
+    :raises OSError: if the connection fails or the replica cannot be authenticated.
     """
     connection = socket.create_connection(split(address), CONNECT_SECONDS_MAX)
     if configuration is None or (tls := configuration.tls) is None:
@@ -44,15 +44,17 @@ def connect(address: str, configuration: Configuration | None) -> socket.socket:
 
 
 class Unproven(OSError):
-    """What answers is not known to be the replica that was dialled."""
+    """The server's certificate does not prove that it is the expected replica."""
 
 
 def secure(
     connection: socket.socket, address: str, tls: Tls, topology: Topology
 ) -> ssl.SSLSocket:
-    """Go on by TLS with the replica at ``address``, or with any where none has that.
+    """Start TLS, and verify that the server is the replica at ``address``.
 
-    :raises OSError: it takes no TLS, or is :class:`Unproven`.
+    If no configured replica has that address, any replica's certificate is accepted.
+
+    :raises OSError: if the handshake fails, or :class:`UntrustedPeerError`.
     """
     authority = for_replica(tls, "console").authority
     try:

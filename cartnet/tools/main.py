@@ -1,4 +1,4 @@
-"""The console script ``cartnet``: its command line."""
+"""The entry point and argument parser of the ``cartnet`` command."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ makes one replica the group's only voter. The others begin anew when they meet i
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a tool; give its exit status."""
+    """Run a subcommand and return its exit status."""
     escape_unencodable_output()
     parsed = _parser().parse_args(arguments)
     try:
@@ -81,10 +81,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         lines = str(error).splitlines()
         sys.stderr.write("".join(f"cartnet: {line}\n" for line in lines))
         status = error.status if isinstance(error, ToolError) else 1
-        # A check's 1 is a verdict on what it has looked at.
+        # For ``check``, status 1 is reserved for a broken guarantee.
         return CANNOT_CHECK if parsed.run is _check else status
     except BrokenPipeError:
-        # Whoever read has seen enough; Python would complain once more at its end.
+        # The reader has gone. Keep Python from failing again when it flushes at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 1
     except KeyboardInterrupt:
@@ -270,8 +270,7 @@ def _parser() -> argparse.ArgumentParser:
 def _shared_options() -> tuple[
     argparse.ArgumentParser, argparse.ArgumentParser, argparse.ArgumentParser
 ]:
-    """What several tools can be told: the configuration, where its databases are, and
-    how to reach a console."""
+    """Return the parent parsers for the configuration, data and console options."""
     common = argparse.ArgumentParser(add_help=False)
     common.add_argument(
         "-c",
@@ -347,7 +346,7 @@ def _certs(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _databases(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    # What it needs takes a while to import, which the other tools are spared.
+    # Subcommands are imported on demand, so that each pays only for its own imports.
     from cartnet.tools import databases
 
     for line in databases.describe(configuration, parsed.rows):
@@ -372,9 +371,9 @@ def _check(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _progress(step: str) -> None:
-    """Show a terminal what is being done, in place of what was."""
+    """Show the current step on the terminal, overwriting the previous one."""
     if sys.stderr.isatty():
-        with suppress(OSError):  # The terminal may be closed, the work goes on.
+        with suppress(OSError):  # Keep working even if the terminal is closed.
             sys.stderr.write(f"\r\x1b[K{step}")
             sys.stderr.flush()
 
@@ -480,7 +479,7 @@ def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
     try:
         with audited(configuration.logs, _warn, "restore", file=str(parsed.file)):
-            # A folder that has replicas' files is refused anyway, with a better reason.
+            # If the folder has replica files, the restore fails with a clearer error.
             if parsed.data is None and not any(configuration.data.glob("*.db")):
                 live_shop.refuse_if_running(configuration)
             restored = restore.restore(

@@ -187,7 +187,7 @@ def ask(
 
 
 def operator_password(given: Path | None, configuration: Configuration) -> str:
-    """From the file given, the configuration, or the file that the cluster made."""
+    """Return the password from ``given``, the configuration or the generated file."""
     if given is None and configuration.operator_password is not None:
         return configuration.operator_password
     path = given or configuration.operator_password_file

@@ -1,4 +1,4 @@
-"""``cartnet simulate``: whole clusters in simulated worlds, one history a seed."""
+"""``cartnet simulate``: runs one simulated cluster per seed and reports on them."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ U = TypeVar("U")
 
 
 class Misuse(ToolError):
-    """Options that make no sense together."""
+    """An invalid option or combination of options."""
 
     status = 2
 
@@ -40,11 +40,11 @@ HEADINGS: Final = {
     "checks": "checks",
     "reached": "rare moments, by what replicas log of them",
 }
-"""What a :class:`Tally` has, and what people are told that it is."""
+"""The heading in the report for each field of a :class:`Tally`."""
 
 
 def run(parsed: argparse.Namespace) -> int:
-    """Run the seeds that were asked for; give the command's exit status."""
+    """Run the requested seeds and return the command's exit status."""
     seeds, former = _seeds(parsed), parsed.upgrade_from
     if former is not None and not (former / "cartnet" / "__init__.py").exists():
         raise Misuse(f"--upgrade-from {former}: there is no cartnet/__init__.py in it")
@@ -88,7 +88,8 @@ def _print(line: str) -> None:
     try:
         sys.stdout.write(f"{line}\n")
     except BrokenPipeError:
-        # Whoever read has seen enough, and the product must not hear of it.
+        # The reader has gone. Exit at once, so that simulated code never sees the
+        # error.
         os._exit(1)
 
 
@@ -107,7 +108,7 @@ def _many(seeds: Sequence[int], minutes: float, former: Path | None, jobs: int) 
             if outcome.status:
                 _tell_failure(outcome, minutes, former)
     except KeyboardInterrupt:
-        # A long search is worth something wherever it ends.
+        # Still report the seeds that have finished.
         interrupted = True
     if terminal is not None:
         terminal.write("\r\x1b[K")
@@ -122,13 +123,16 @@ def _many(seeds: Sequence[int], minutes: float, former: Path | None, jobs: int) 
 
 
 def in_processes(work: Callable[[T], U], tasks: Iterable[T], jobs: int) -> Iterator[U]:
-    """The results as they come; whoever stops listening ends the processes."""
+    """Run the tasks in worker processes, and yield results as they complete.
+
+    Closing the generator terminates the workers.
+    """
     with get_context("spawn").Pool(jobs, _begin_process) as pool:
         yield from pool.imap_unordered(work, tasks)
 
 
 def _begin_process() -> None:
-    """Have a process end when the search does, however that is ended."""
+    """Make this worker exit when its parent does, even if the parent is killed."""
 
     def wait() -> None:
         parent = parent_process()
@@ -136,7 +140,7 @@ def _begin_process() -> None:
         parent.join()
         os._exit(1)
 
-    # A terminal's Ctrl-C is for the search, which ends its processes.
+    # Leave Ctrl-C to the parent, which then terminates its workers.
     signal(SIGINT, SIG_IGN)
     Thread(target=wait, daemon=True).start()
 
@@ -169,10 +173,10 @@ def summarize(
     told: bool = False,
     interrupted: bool = False,
 ) -> None:
-    """Print what was found and how much was looked at.
+    """Print the failed seeds, and the totals of faults, operations and checks.
 
-    :param told: failures have been told already.
-    :param interrupted: more was asked for.
+    :param failures_printed: whether the failures' details were already printed.
+    :param interrupted: whether the run ended before all seeds were done.
     """
     tally = Tally()
     for outcome in outcomes:

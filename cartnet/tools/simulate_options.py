@@ -1,4 +1,4 @@
-"""What can be asked of the simulator; apart, since that loads slowly."""
+"""The options of ``cartnet simulate``, apart from the slow-to-import simulator."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ pass did not, 129 a guarantee was broken
 
 SEED_MAX: Final = 2**53 - 1
 MINUTES_MAX: Final = 1440
-"""A day."""
+"""One day."""
 
 JOBS_MAX: Final = 256
 
 
 def add_options(tool: argparse.ArgumentParser) -> None:
-    """Add which seeds are to be run, for how long, and how."""
+    """Add the options that select the seeds, their duration and the parallelism."""
     which = tool.add_mutually_exclusive_group()
     which.add_argument(
         "--seed",

@@ -1,4 +1,4 @@
-"""``cartnet talk``: the line protocol, typed by hand."""
+"""``cartnet talk``: an interactive line protocol client, like ``nc``."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ PIECE_BYTES: Final = 65_536
 
 
 def run(configuration: Configuration, address: str | None) -> int:
-    """Pass lines from the terminal to a replica port and back, until one side ends.
+    """Relay lines between the terminal and a replica's port until either closes.
 
-    :param address: ``host:port``; by default the first balancer that answers.
-    :raises ToolError: nobody answers.
+    :param address: ``host:port``, or None for the first balancer that responds.
+    :raises ToolError: if no connection can be made.
     """
     balancers = [member.address for member in configuration.topology.balancers.members]
     connection = _connect(
         [address] if address is not None else balancers, configuration
     )
-    # TLS cannot be closed one way alone: there replies are counted.
+    # TLS has no half-close, so count the replies to know when to stop.
     owed = _Owed() if isinstance(connection, ssl.SSLSocket) else None
     with connection, selectors.SelectSelector() as waiting:
         waiting.register(connection, selectors.EVENT_READ)
@@ -42,7 +42,7 @@ def run(configuration: Configuration, address: str | None) -> int:
                 typed = os.read(key.fd, PIECE_BYTES)
                 connection.sendall(typed if owed is None else owed.asked(typed))
                 if not typed:
-                    # What was asked for is still answered.
+                    # End of input: still wait for the outstanding replies.
                     waiting.unregister(key.fd)
                     if owed is None:
                         connection.shutdown(socket.SHUT_WR)
@@ -50,14 +50,17 @@ def run(configuration: Configuration, address: str | None) -> int:
 
 
 class _Owed:
-    """Counts the lines that have no reply yet."""
+    """Counts the requests that have not been answered yet."""
 
     def __init__(self) -> None:
         self.count = 0
         self._typed = self._heard = b""
 
     def asked(self, typed: bytes) -> bytes:
-        """Return what to send; at the end, where nothing is typed, a missing break."""
+        """Count the lines in ``typed``, and return the bytes to send.
+
+        At the end of input, this adds the newline that an unfinished line lacks.
+        """
         if not typed and self._typed:
             typed = b"\n"
         *lines, self._typed = (self._typed + typed).split(b"\n")
@@ -71,12 +74,12 @@ class _Owed:
 
 
 def _show(connection: socket.socket, owed: _Owed | None) -> bool:
-    """Print what has come; say whether more may."""
+    """Print the data received, and return whether the connection is still open."""
     connection.setblocking(False)
     try:
         heard = connection.recv(PIECE_BYTES)
     except ssl.SSLWantReadError:
-        return True  # It was TLS's own.
+        return True  # Only TLS control data arrived.
     finally:
         connection.setblocking(True)
     sys.stdout.buffer.write(heard)

@@ -1,4 +1,4 @@
-"""Measure cartnet beside PostgreSQL and etcd: ``python -m tests.benchmark``."""
+"""Benchmark cartnet against PostgreSQL and etcd: ``python -m tests.benchmark``."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def parse() -> argparse.Namespace:
 
 
 def filled(options: argparse.Namespace, folders: ExitStack) -> Iterator[System]:
-    """Make the files of each system that the chosen rows need; ours comes first."""
+    """Create and fill each system that the chosen rows need, this checkout first."""
 
     def folder() -> Path:
         return Path(folders.enter_context(TemporaryDirectory()))
@@ -127,7 +127,7 @@ def main() -> None:
         table = Table([system.name for system in systems])
         try:
             measure(options, systems, table)
-        finally:  # What was measured before a failure is of use, too.
+        finally:  # Print partial results even after a failure.
             print(f"\n{table.markdown()}")
 
 

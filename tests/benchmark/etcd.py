@@ -1,7 +1,7 @@
-"""etcd with the same keys: an add is the put of one line of a cart.
+"""etcd with the same keys as cartnet. An add is a put of one cart line.
 
-Its clients speak gRPC with as little of HTTP/2 as etcd needs, so that they cost what
-cartnet's do. They leave its first ping unanswered, which spares it all further ones.
+The clients implement just enough gRPC and HTTP/2, so that they cost about as much as
+cartnet's clients. They ignore etcd's first ping, so it sends no further ones.
 """
 
 from __future__ import annotations
@@ -25,15 +25,15 @@ from tests.system.clusters import free_ports
 from tests.system.waiting import eventually
 
 PUTS_AT_ONCE: Final = 128
-"""As many as a transaction may have."""
+"""The maximum number of operations in an etcd transaction."""
 
 RETRY_SECONDS: Final = 0.05
-"""A put that a follower has passed on to a dead leader would wait for seconds."""
+"""A short timeout, because a put forwarded to a dead leader hangs for seconds."""
 
 DATA, HEADERS, RESET, SETTINGS, GO_AWAY, WINDOW_UPDATE = 0, 1, 3, 4, 7, 8
 END_STREAM, ACKNOWLEDGED, END_HEADERS = 1, 1, 4
 FRAME: Final = struct.Struct("!xHBBI")
-"""Length, kind, flags and stream. Frames have at most 16 KiB."""
+"""An HTTP/2 frame header: length, type, flags, stream. Frames are at most 16 KiB."""
 
 
 def frame(kind: int, flags: int, stream: int, body: bytes = b"") -> bytes:
@@ -41,7 +41,7 @@ def frame(kind: int, flags: int, stream: int, body: bytes = b"") -> bytes:
 
 
 def counted(text: bytes) -> bytes:
-    """A short string behind its length, as both HPACK and protobuf write it."""
+    """Prefix a short string with its length, as both HPACK and protobuf do."""
     assert len(text) < 127
     return bytes([len(text)]) + text
 
@@ -51,12 +51,12 @@ def field(number: int, value: bytes) -> bytes:
 
 
 def put(key: str) -> bytes:
-    """A ``PutRequest``."""
+    """Encode a ``PutRequest``."""
     return field(1, key.encode()) + field(2, b"1")
 
 
 def calls(method: str, messages: Iterable[bytes]) -> Requests:
-    """What one connection sends, call by call."""
+    """Yield the bytes that one connection sends for each gRPC call."""
     named = {
         b":method": b"POST",
         b":scheme": b"http",
@@ -65,7 +65,7 @@ def calls(method: str, messages: Iterable[bytes]) -> Requests:
         b"content-type": b"application/grpc",
         b"te": b"trailers",
     }
-    # The first call puts them into HPACK's table, whose newest entry is number 62.
+    # The first call adds the headers to HPACK's table, whose newest entry is 62.
     headers = b"".join(b"\x40" + counted(k) + counted(v) for k, v in named.items())
     known = bytes(0x80 | 62 + age for age in reversed(range(len(named))))
     greeting = (
@@ -82,7 +82,7 @@ def calls(method: str, messages: Iterable[bytes]) -> Requests:
 
 
 def read_answer(received: bytes) -> bytes | None:
-    """Read frames up to the end of a call. One that has failed ends without data."""
+    """Parse the frames of one response. A failed call ends without a DATA frame."""
     at, answered = 0, False
     while at + FRAME.size <= len(received):
         length, kind, flags, _ = FRAME.unpack_from(received, at)
@@ -101,8 +101,10 @@ def url(port: int) -> str:
 
 
 class Etcd:
-    """Three members (a :class:`~tests.benchmark.work.System`), known by the ports at
-    which they have clients."""
+    """A three-member etcd cluster (a :class:`~tests.benchmark.work.System`).
+
+    Members are identified by their client ports.
+    """
 
     name = "etcd"
     does = ("add",)
@@ -180,7 +182,7 @@ class Etcd:
 
     @contextmanager
     def _fresh(self) -> Iterator[int]:
-        """Run on a copy of the filled files; give the leader."""
+        """Run etcd on a copy of the filled files, and yield the leader's port."""
         copy(self._folder / "filled", self._folder / "data")
         try:
             for member in self._peers:
@@ -209,7 +211,7 @@ class Etcd:
             self._processes[member] = subprocess.Popen(command, stdout=log, stderr=log)
 
     def _leader(self) -> int | None:
-        """The member that leads, once all answer."""
+        """Return the leader's port, or None until all members respond."""
         for each in self._ask(self._peers, "endpoint", "status") or ():
             if each["Status"].get("leader") == each["Status"]["header"]["member_id"]:
                 return int(each["Endpoint"].rpartition(":")[2])
@@ -219,7 +221,7 @@ class Etcd:
         return int(self._ask([member], "get", "nothing")["header"]["revision"])
 
     def _ask(self, members: Iterable[int], *words: str) -> Any:
-        """What ``etcdctl`` says; None where it fails."""
+        """Run ``etcdctl`` and return its JSON output, or None if it fails."""
         endpoints = ",".join(map(url, members))
         done = subprocess.run(
             ["etcdctl", f"--endpoints={endpoints}", "--write-out=json", *words],

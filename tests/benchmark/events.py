@@ -1,4 +1,4 @@
-"""The rows that are no loads: starts, failover, snapshot, idling, WebSockets."""
+"""Benchmarks of startup, failover, snapshots, idling and WebSockets."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ADDS: Final = Work("add", 64)
 PING_SECONDS: Final = 0.005
 
 LONGER: Final = 4
-"""What is rare or small is watched for so many times as long as a load."""
+"""Rare or small effects are measured for this many times the length of a load."""
 
 
 def failover(system: Shop | Etcd, kills: int) -> Iterator[Figure]:
@@ -36,7 +36,7 @@ def failover(system: Shop | Etcd, kills: int) -> Iterator[Figure]:
 
 
 def stall(shop: Shop, timing: Timing) -> Iterator[Figure]:
-    """Ping the leader beside the adds: the answer needs nothing but its event loop."""
+    """Measure event loop stalls by pinging the leader while it handles adds."""
     seconds = LONGER * timing.seconds
 
     def ping(leader: int) -> list[float]:
@@ -64,7 +64,7 @@ def status(cluster: Cluster, name: str) -> dict[str, Any]:
 
 
 def wait_until_follows(cluster: Cluster, name: str, group: str) -> None:
-    """Wait until a replica votes, and has what any other had a moment before."""
+    """Wait until a replica is a voter and has caught up with its group."""
 
     def follows() -> bool:
         ahead = max(
@@ -78,7 +78,7 @@ def wait_until_follows(cluster: Cluster, name: str, group: str) -> None:
 
 
 def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
-    """Take a follower's file away beside the adds."""
+    """Measure rebuilding a follower whose file was deleted, under a load of adds."""
 
     def bring_back(cluster: Cluster, name: str) -> None:
         cluster.kill(name)
@@ -103,7 +103,7 @@ def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
 
 
 def rolling(shop: Shop, _: Timing) -> Iterator[Figure]:
-    """Restart each process of a new cluster, while a user of each shard orders."""
+    """Restart each process in turn, while one user on each shard places orders."""
     over = Event()
     calls = ("add_to_cart", {"item": "A", "quantity": 1}), ("checkout", {})
 
@@ -170,7 +170,7 @@ def idle(shop: Shop, timing: Timing) -> Iterator[Figure]:
 
 
 def websockets(shop: Shop, timing: Timing) -> Iterator[Figure]:
-    """A console takes 1,000 WebSockets, of which the operator needs one."""
+    """Measure 999 watchers: a console allows 1,000 and the operator needs one."""
     watchers, seconds = 999, LONGER * timing.seconds
     script = str(HERE / "examples" / "watchers.py")
     said = shop.python(script, f"--watchers={watchers}", f"--seconds={seconds}")
@@ -189,4 +189,4 @@ ROWS: Final = {
     "idle": ("idle, 12 replicas and a console in one process", idle),
     "websockets": ("1,000 WebSockets, 20 changes a second", websockets),
 }
-"""What each turn has, by the name for ``--only``: its title, and what measures it."""
+"""The title and function of each benchmark, by its name for ``--only``."""

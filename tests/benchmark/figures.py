@@ -1,4 +1,4 @@
-"""What was measured, as a table."""
+"""Collects the measurements and formats them as a Markdown table."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 
 class Figure(NamedTuple):
-    """One measurement; its name has the unit."""
+    """One measurement. Its name includes the unit."""
 
     name: str
     value: float
@@ -16,14 +16,14 @@ class Figure(NamedTuple):
 
 
 class Table:
-    """All turns' figures. Ratios are the first system's medians over the others'."""
+    """The results of all rounds. Ratios divide the first system's median by another's."""
 
     def __init__(self, systems: Sequence[str]) -> None:
         self._systems = systems
         self._rows: dict[str, dict[tuple[str, str], dict[str, list[float]]]] = {}
 
     def add(self, title: str, system: str, figures: Iterable[Figure]) -> None:
-        """Keep the figures of one turn, and print them."""
+        """Record and print the results of one round."""
         said = []
         for name, value, goal in figures:
             row = self._rows.setdefault(title, {}).setdefault((name, goal), {})

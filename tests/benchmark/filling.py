@@ -1,7 +1,8 @@
-"""Users, carts and items by the hundred thousand, without the calls that make them.
+"""Creates users, carts and items in bulk, directly in the replicas' files.
 
-Calls would take hours: each account costs a slow hash. So the logs of a stopped group
-get the commands that a leader would have written, the same in all of them.
+Going through the API would take hours, because each account needs a slow password hash.
+Instead, the commands that a leader would have written are appended to every log of a
+stopped group.
 """
 
 from __future__ import annotations
@@ -40,12 +41,12 @@ AT_ONCE = 1_000
 
 
 def token(user: int) -> str:
-    """The session of a user of the first shard."""
+    """Return the session token of a user on the first shard."""
     return f"s1.{user}"
 
 
 def users(count: int, items: int, lines: int) -> Iterator[Command]:
-    """Make accounts that are logged in and have something in their carts."""
+    """Yield commands that create logged-in users with filled carts."""
     for user in range(count):
         name, session = f"user{user}", hashed(token(user))
         yield CreateAccount(username=name, password_hash="-", key=None)
@@ -56,7 +57,7 @@ def users(count: int, items: int, lines: int) -> Iterator[Command]:
 
 
 def items(count: int) -> Iterator[Command]:
-    """Make items that do not run out."""
+    """Yield commands that create items with ample stock."""
     for item in range(count):
         yield PutItem(
             session=None,
@@ -69,7 +70,7 @@ def items(count: int) -> Iterator[Command]:
 
 
 def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
-    """Append commands to the logs of a stopped group, and apply them; count them."""
+    """Append commands to a stopped group's logs, apply them, and return their count."""
     text = (cluster.folder / "cartnet.ini").read_text()
     configuration = parse(text, "cartnet.ini")
     topology, log_kept = configuration.topology, configuration.timing.log_kept
@@ -94,7 +95,7 @@ def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
             written = done(
                 store.write(Write(entries=some, commit_index=some[-1].index))
             )
-            # As a running replica would have.
+            # Compact the log as a running replica would.
             through = max(0, min(written.flushed_index, some[-1].index - log_kept))
             done(store.write(Write(sync=False, compact_through=through)))
         done(store.close())
@@ -103,9 +104,9 @@ def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
 
 
 def rows(cluster: Cluster, group: str, count: int) -> None:
-    """Put carts of five lines that nobody uses beside the others, without a log.
+    """Insert unused five-line carts directly into the tables, bypassing the log.
 
-    The next start makes the tables' digest anew.
+    The replicas recompute their digests at the next start.
     """
     carts = range(count // 6)
     for name in cluster.members(group):
@@ -125,7 +126,7 @@ def rows(cluster: Cluster, group: str, count: int) -> None:
 
 
 def done(deferred: Deferred[Any]) -> Any:
-    """Return the result of what is done at once."""
+    """Return the result of a Deferred that has already fired."""
     results: list[Any] = []
     deferred.addBoth(results.append)
     if isinstance(results[0], Failure):

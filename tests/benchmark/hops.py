@@ -1,15 +1,15 @@
-"""Follow an add and a checkout from socket to disk and back.
+"""Trace an add and a checkout from socket to disk and back.
 
 ``python -m tests.benchmark.hops [--released | --source FOLDER] [--files]``
 
-The cluster is the simulator's, so each run counts the same, and its network and disks
-are so quick that no tick comes between request and answer. The few files in whose place
-the simulator stands, those of real sockets and threads, are not counted.
+The cluster is simulated, so every run gives the same counts. Its network and disks are
+so fast that no tick falls between request and response. The few files that the
+simulator replaces (real sockets and threads) are not counted.
 
-A hop is a pair of files of which one calls the other, directly or by way of a library.
-A call is the start of a function, or its going on after ``await`` or ``yield``.
+A hop is a pair of files of which one calls the other, directly or through a library. A
+call is a function starting, or resuming after ``await`` or ``yield``.
 
-This file runs on other releases, too, so it imports only what all of them have.
+This file also runs against older releases, so it imports only what they all have.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ except ModuleNotFoundError:  # The layout of releases before 0.6.0.
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
 AFTERWARDS_SECONDS: Final = 0.7
-"""By then followers have applied the entries, and the tables have their effects."""
+"""Long enough for followers to apply the entries and flush them to the tables."""
 
 SAMPLES: Final = 5
 ADD: Final = {"item": "A", "quantity": 1}
@@ -56,7 +56,10 @@ ROLES: Final = {
 
 
 class Call(NamedTuple):
-    """:ivar caller: its file; empty where the event loop or the disk calls."""
+    """One function call on one host.
+
+    :ivar caller: the calling file, or "" for a call from the event loop or the disk.
+    """
 
     host: str
     caller: str
@@ -66,7 +69,7 @@ class Call(NamedTuple):
 
 @cache
 def file_named(name: str) -> str:
-    """A file's name within the package; empty for a library's."""
+    """Return a file's path within the package, or "" for a library's file."""
     path = Path(name)
     return str(path.relative_to(PACKAGE)) if path.is_relative_to(PACKAGE) else ""
 
@@ -83,7 +86,7 @@ def callers(frame: FrameType) -> Iterator[FrameType]:
 
 
 class Followed:
-    """A cluster with one shopper, whose calls are followed."""
+    """A simulated cluster with one customer, whose calls are traced."""
 
     def __init__(self) -> None:
         self._cluster = cluster = SimulatedCluster(
@@ -103,7 +106,7 @@ class Followed:
         self._session = self.call("login", account)["session"]
         self.call("add_to_cart", ADD)
         self.call("checkout", {})
-        cluster.run_for(21)  # Until the entries that compare digests are over.
+        cluster.run_for(21)  # Wait out the log entries that compare digests.
         with self._counting() as self._idle:
             cluster.run_for(11)
 
@@ -117,9 +120,11 @@ class Followed:
     def follow(
         self, call: str, args: dict[str, Any]
     ) -> tuple[Counter[Call], Counter[Call]]:
-        """Count the calls until the answer, and these with all that come afterwards,
-        but for those that an idle cluster makes, too."""
-        self._cluster.run_for(0.011)  # Away from the ticks.
+        """Count the function calls up to the response, and those including later work.
+
+        Later calls that an idle cluster also makes are left out.
+        """
+        self._cluster.run_for(0.011)  # Start between two ticks.
         with self._counting() as answered:
             self.call(call, args)
         with self._counting() as later:
@@ -147,7 +152,7 @@ class Followed:
             sys.setprofile(None)
 
     def _host(self, frame: FrameType) -> str:
-        """On whose behalf the simulator has called."""
+        """Return the name of the simulated host that a frame is running on."""
         for each in callers(frame):
             match file_named(each.f_code.co_filename).removeprefix("verification/"):
                 case "simulator/process.py":

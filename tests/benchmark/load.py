@@ -1,4 +1,4 @@
-"""Clients that cost little: plain sockets, with one request in flight each."""
+"""Lightweight load generators: plain sockets with one request in flight each."""
 
 from __future__ import annotations
 
@@ -15,25 +15,26 @@ from time import perf_counter
 from typing import Final
 
 Requests = Iterator[bytes]
-"""What one client asks, each after the answer to the one before."""
+"""One client's encoded requests. Each is sent after the previous response."""
 
 Reader = Callable[[bytes], bytes | None]
-"""Returns what has come behind a whole answer, or None while there is none."""
+"""Returns the bytes after the first complete response, or None if there is none yet."""
 
 PREPARED_A_SECOND: Final = 30_000
-"""Requests that are made before the time runs: that is not the servers' cost, and the
-clients share their processors."""
+"""How many requests to encode in advance per second of load. The clients share CPUs
+with the servers, so encoding during the run would skew the results.
+"""
 
 SILENCE_SECONDS_MAX: Final = 30.0
 
 
 class Refused(Exception):
-    """What was asked for was answered with an error."""
+    """The server answered a request with an error."""
 
 
 @dataclass(frozen=True)
 class Timing:
-    """For how many seconds a load runs before it counts, and for how many it counts."""
+    """The duration of a load's warm-up and of its measurement, in seconds."""
 
     warm_up: float
     seconds: float
@@ -41,11 +42,11 @@ class Timing:
 
 @dataclass(frozen=True)
 class Load:
-    """What was done within some time.
+    """The results of running a load for some time.
 
-    :ivar took: the seconds of each piece of work, such as a whole order.
-    :ivar last_took: those of each one's last request, where they are known.
-    :ivar costs: further figures, by their names.
+    :ivar took: the duration in seconds of each operation, such as a whole order.
+    :ivar last_took: the duration of each operation's last request, if known.
+    :ivar costs: further measurements, by name.
     """
 
     seconds: float
@@ -59,14 +60,14 @@ class Load:
 
 
 def quantile(seconds: Iterable[float], share: float) -> float:
-    """How many milliseconds the quickest ``share`` took at most."""
+    """Return the ``share`` quantile of durations in seconds, in milliseconds."""
     ascending = sorted(seconds)
     assert ascending, "nothing was done in that time: measure for longer"
     return 1e3 * ascending[math.ceil(share * len(ascending)) - 1]
 
 
 def read_line(received: bytes) -> bytes | None:
-    """Read an answer of cartnet's."""
+    """Parse one response of cartnet's line protocol."""
     if not received.endswith(b"\n"):
         return None
     if b'"error"' in received:
@@ -75,10 +76,10 @@ def read_line(received: bytes) -> bytes | None:
 
 
 class Connection:
-    """One client.
+    """One client connection.
 
-    :ivar began: when its piece of work was due.
-    :ivar sent: when its last request was.
+    :ivar began: the time at which its current operation was due to start.
+    :ivar sent: the time at which its last request was due.
     """
 
     def __init__(self, port: int, requests: Requests, read: Reader = read_line) -> None:
@@ -94,7 +95,7 @@ class Connection:
         self.socket.sendall(next(self._requests))
 
     def receive(self) -> bool:
-        """Take what has come; say whether that makes the answer whole."""
+        """Read from the socket, and return whether the response is now complete."""
         more = self.socket.recv(1 << 16)
         if not more:
             raise ConnectionResetError("the server has closed the connection")
@@ -107,7 +108,7 @@ class Connection:
         return True
 
     def call(self, patience: float = SILENCE_SECONDS_MAX) -> float:
-        """Ask, and wait for the answer; return the seconds that it took."""
+        """Send a request, wait for the response, and return the seconds it took."""
         self.socket.settimeout(patience)
         self.ask(perf_counter())
         while not self.receive():
@@ -124,7 +125,7 @@ def answers(
     read: Reader = read_line,
     patience: float = SILENCE_SECONDS_MAX,
 ) -> bool:
-    """Say whether one request, on a connection of its own, is acknowledged."""
+    """Return whether one request on a new connection is acknowledged."""
     with suppress(OSError, Refused), closing(Connection(port, requests, read)) as one:
         one.call(patience)
         return True
@@ -132,12 +133,12 @@ def answers(
 
 
 class Clients:
-    """Connections whose load goes on from one :meth:`run` to the next.
+    """A pool of connections whose load continues from one :meth:`run` to the next.
 
-    :param steps: how many requests make one piece of work.
-    :param rate: of pieces that fall due a second, at random as with ``pgbench --rate``.
-        One's time counts from then on, also while it waits for a free connection.
-        Without a rate each client begins the next as soon as it can.
+    :param steps: the number of requests in one operation.
+    :param rate: operations per second, with random arrivals as in ``pgbench --rate``.
+        Latency counts from the arrival, including any wait for a free connection. If 0,
+        each client starts its next operation as soon as it can.
     """
 
     def __init__(
@@ -165,11 +166,11 @@ class Clients:
 
     @property
     def answers(self) -> int:
-        """How many requests have been acknowledged."""
+        """The number of requests acknowledged so far."""
         return sum(each.answers for each in self._all.values())
 
     def run(self, seconds: float) -> Load:
-        """Go on for so long; return what has ended meanwhile."""
+        """Run the load for ``seconds``, and return the operations that completed."""
         began = perf_counter()
         return self.run_until(lambda: perf_counter() - began >= seconds)
 
@@ -205,7 +206,7 @@ class Clients:
 
     def _wait(self) -> list[tuple[int, int]]:
         if self._free:
-            # By itself epoll would wait for whole milliseconds.
+            # epoll's timeout has only millisecond resolution, so wait with select.
             select.select([self._poll], [], [], max(0, self._due - perf_counter()))
             return self._poll.poll(0)
         ready = self._poll.poll(SILENCE_SECONDS_MAX)

@@ -1,7 +1,7 @@
-"""PostgreSQL with the same work, from ``pgbench``.
+"""PostgreSQL with the same workloads, driven by ``pgbench``.
 
-Where the work differs, PostgreSQL has less of it: it checks no session, answers an add
-with one number instead of the cart, and talks over Unix sockets.
+Where the work differs, PostgreSQL does less: it checks no session, answers an add with
+one number instead of the whole cart, and uses Unix sockets.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ gone AS (DELETE FROM cart_lines WHERE username = 'user' || :user
 INSERT INTO order_lines SELECT id, item, quantity FROM placed, gone;
 COMMIT;
 """
-"""Items are locked in one order, or checkouts would wait for each other."""
+"""Items are locked in a fixed order to avoid deadlocks."""
 
 SCRIPTS = {
     "add": USER + ADD,
@@ -83,7 +83,7 @@ STANDBYS = """SELECT count(*) FROM pg_stat_replication
 
 
 class Nodes:
-    """A primary and two standbys, of which one has synced what is acknowledged."""
+    """A primary and two standbys. A commit waits until one standby has synced it."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -93,7 +93,7 @@ class Nodes:
 
     @contextmanager
     def filling(self) -> Iterator[Server]:
-        """Make them, and keep their files as they are in the end."""
+        """Create the servers for the block to fill, then save their files."""
         try:
             self.primary.make(SETTINGS)
             self.primary.control("start")
@@ -107,7 +107,7 @@ class Nodes:
 
     @contextmanager
     def fresh(self) -> Iterator[Server]:
-        """Run them on a copy of these files."""
+        """Run the servers on a copy of the saved files."""
         try:
             for each in self._all:
                 copy(self._folder / f"{each.node}.filled", self._folder / each.node)
@@ -127,7 +127,7 @@ class Nodes:
 
 
 class PostgreSQL:
-    """A shop of plain SQL (a :class:`~tests.benchmark.work.System`)."""
+    """A shop written in plain SQL (a :class:`~tests.benchmark.work.System`)."""
 
     name = "PostgreSQL"
     does = tuple(SCRIPTS)
@@ -147,7 +147,7 @@ class PostgreSQL:
 
     def measure(self, work: Work, timing: Timing) -> Load:
         script = SCRIPTS[work.what].format(clients=work.clients, **self._sizes)
-        # One run, so that the connections are warm, too. Making them is in its time.
+        # One pgbench run covers the warm-up too. Its time includes connecting.
         seconds = math.ceil(timing.warm_up + timing.seconds) + (work.clients > 1)
         options = ["--no-vacuum", "--protocol=prepared", "--file=-", "--log"]
         options += [f"--client={work.clients}", f"--time={seconds}"]
@@ -162,7 +162,7 @@ class PostgreSQL:
 
 
 def logged(lines: list[str], timing: Timing) -> Load:
-    """What has ended in the time that counts, by the log of ``pgbench``."""
+    """Extract the operations of the measured period from the log of ``pgbench``."""
     ends = [
         (int(second) + int(micros) / 1e6, int(took) / 1e6)
         for _, _, took, _, second, micros, *_ in map(str.split, lines)

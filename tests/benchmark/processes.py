@@ -1,4 +1,4 @@
-"""What processes cost, as Linux tells it."""
+"""Reads the CPU and memory use of processes from /proc."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ CALM_CORES: Final = 0.4
 
 
 def processor_seconds(pid: int) -> float:
-    """The processor time of all its threads so far."""
+    """Return the CPU time used so far by all threads of a process."""
     stat = Path(f"/proc/{pid}/stat").read_text()
     user, system = stat.rpartition(")")[2].split()[11:13]
     return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
 def mebibytes(pid: int) -> float:
-    """The memory that it has now."""
+    """Return a process's resident memory in MiB."""
     pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
     return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
 def cores(pids: Collection[int], seconds: float) -> float:
-    """Wait so long; return how many cores they kept busy together."""
+    """Wait ``seconds``, and return the mean number of cores that the processes used."""
     before = sum(map(processor_seconds, pids))
     time.sleep(seconds)
     return (sum(map(processor_seconds, pids)) - before) / seconds
 
 
 def wait_until_calm(pids: Collection[int]) -> None:
-    """Wait for the end of a start's rush. A recount in the background may go on."""
+    """Wait until the CPU load of startup is over. A scrub may still be running."""
     eventually(lambda: cores(pids, 0.25) < CALM_CORES, "the processes are calm")

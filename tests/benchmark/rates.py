@@ -1,4 +1,4 @@
-"""The rows that are loads, system after system."""
+"""The throughput benchmarks, run on each system in turn."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from tests.benchmark.work import System, Work
 
 @dataclass(frozen=True)
 class Row:
-    """A load and its goals.
+    """One load in the results table, and its goals.
 
-    :ivar name: for ``--only``, which also takes what stands before the dash.
-    :ivar share: of the rate that each system has reached, for an open loop.
-    :ivar costs: whether processor time and memory are shown.
+    :ivar name: the name for ``--only``, which also accepts the part before the dash.
+    :ivar share: for an open loop, the fraction of each system's measured rate to offer.
+    :ivar costs: whether to report CPU time and memory.
     """
 
     name: str
@@ -78,7 +78,7 @@ def chosen(names: Collection[str]) -> list[Row]:
 def turn(
     rows: Sequence[Row], systems: Sequence[System], timing: Timing, table: Table
 ) -> None:
-    """Measure each row once, with the systems right after each other."""
+    """Measure each row once, on all systems back to back."""
 
     @cache
     def measured(system: System, work: Work) -> Load:
@@ -90,7 +90,7 @@ def turn(
             if work.what not in system.does:
                 continue
             if not isinstance(system, Shop):
-                work = replace(work, balancer=False)  # One load serves both rows.
+                work = replace(work, balancer=False)  # Both rows share one measurement.
             if row.share:
                 work = replace(work, rate=row.share * measured(system, work).rate)
             table.add(row.title, system.name, figures(row, measured(system, work)))

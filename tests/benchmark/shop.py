@@ -1,4 +1,4 @@
-"""cartnet, a process a replica: of this checkout, of another, and on PostgreSQL."""
+"""cartnet as a benchmarked system: any checkout on replicas, or on PostgreSQL."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ filling.fill(cluster, "s1", filling.users({users}, {items}, {lines}))
 if {rows}:
     filling.rows(cluster, "s1", {rows})
 """
-"""Runs in the checkout that is measured: only its own code knows its files."""
+"""A script to run in the measured checkout, whose own code knows its file format."""
 
 VERSIONS: Final = """
 import importlib, twisted
@@ -52,7 +52,7 @@ print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 
 
 def requests(work: Work, sizes: Sizes, client: int = 0) -> Requests:
-    """What one client asks; each write has a key of its own."""
+    """Yield one client's requests. Each write has its own idempotency key."""
     stem, numbers = os.urandom(6).hex(), itertools.count()
 
     def ask(call: str, user: int, args: str = "") -> bytes:
@@ -87,7 +87,7 @@ def pids(cluster: Cluster) -> list[int]:
 
 
 def wait_until_settled(cluster: Cluster) -> None:
-    """Wait until each group's first member leads: any other would soon hand over."""
+    """Wait until each group's first member leads, since any other would step aside."""
     cluster.wait_until_serving()
     for group in cluster.groups:
         cluster.wait_until_leads(cluster.members(group)[0])
@@ -95,7 +95,7 @@ def wait_until_settled(cluster: Cluster) -> None:
 
 
 def wait_until_checked(cluster: Cluster) -> None:
-    """Wait until large files have had the recount that follows a start."""
+    """Wait for the scrub that large files get after startup."""
 
     def is_checked(name: str) -> bool:
         log = (cluster.folder / "logs" / f"{name}.log").read_text()
@@ -107,7 +107,7 @@ def wait_until_checked(cluster: Cluster) -> None:
 
 @contextmanager
 def ending(cluster: Cluster) -> Iterator[Cluster]:
-    """End its processes in the end. Figures of those that met a bug say nothing."""
+    """Stop the cluster after the block, and fail if it crashed or logged an error."""
     try:
         yield cluster
         cluster.check_running()
@@ -118,8 +118,10 @@ def ending(cluster: Cluster) -> Iterator[Cluster]:
 
 
 class Shop:
-    """A checkout's balancers, shard and inventory (a
-    :class:`~tests.benchmark.work.System`)."""
+    """A checkout's balancers, shard and inventory, with one process per replica.
+
+    Implements :class:`~tests.benchmark.work.System`.
+    """
 
     does = tuple(STEPS)
 
@@ -135,7 +137,7 @@ class Shop:
     def _fill(self) -> None:
         cluster = self._cluster
         cluster.start_each()
-        # So every group has what its first leader gives it.
+        # Make sure that each group's first leader has initialised it.
         with cluster.operator(), Customer("first", cluster.balancers) as first:
             first.enter()
             first.call("add_to_cart", {"item": "A", "quantity": 1})
@@ -151,7 +153,7 @@ class Shop:
         cluster.stop()
 
     def python(self, *arguments: str) -> str:
-        """Run Python in the checkout; return what it prints."""
+        """Run Python in the checkout and return its output."""
         return subprocess.check_output(
             [sys.executable, *arguments],
             cwd=self._source,
@@ -171,7 +173,7 @@ class Shop:
 
     @contextmanager
     def empty(self, groups: Mapping[str, int], **options: Any) -> Iterator[Cluster]:
-        """Another cluster, without files and not yet started."""
+        """Yield a new cluster that has no files and is not started."""
         with (
             TemporaryDirectory() as folder,
             ending(Cluster(Path(folder), groups, **options)) as cluster,
@@ -181,22 +183,22 @@ class Shop:
 
     @contextmanager
     def copied(self) -> Iterator[Cluster]:
-        """The cluster with a copy of the filled files, not yet started."""
+        """Yield the cluster with a copy of the filled files, not yet started."""
         copy(self._cluster.folder / "filled", self._cluster.folder / "db")
         with ending(self._cluster):
             yield self._cluster
 
     @contextmanager
     def fresh(self) -> Iterator[Cluster]:
-        """The same, running."""
+        """Yield the running cluster on a copy of the filled files."""
         with self.copied() as cluster:
             self.start()
             yield cluster
 
     def start(self, *, together: bool = False) -> float:
-        """Start, and wait for calm; return the seconds to the first add.
+        """Start the cluster, let it settle, and return the seconds to the first add.
 
-        :param together: all replicas in one process.
+        :param together: run all replicas in one process.
         """
         cluster = self._cluster
         began = time.perf_counter()
@@ -218,7 +220,7 @@ class Shop:
 
     @contextmanager
     def clients(self, at: int, work: Work, timing: Timing) -> Iterator[load.Clients]:
-        """Clients at a port that have had their warm-up."""
+        """Yield warmed-up clients that are connected to the port ``at``."""
         asks = [requests(work, self.sizes, client) for client in range(work.clients)]
         clients = load.Clients(at, asks, timing, steps=STEPS[work.what], rate=work.rate)
         with closing(clients):
@@ -268,15 +270,17 @@ class Shop:
                 yield time.perf_counter() - killed
                 cluster.kill(leader)
                 cluster.start_replica(leader)
-                # Not until it leads again: the pause before that grows with each kill.
+                # Do not wait for it to lead again: that delay grows with each kill.
                 cluster.wait_until_serving()
                 cluster.wait_until_caught_up("s1")
                 processes.wait_until_calm(pids(cluster))
 
 
 class ShopOnPostgreSQL:
-    """One process that has a shop's data in a database (a
-    :class:`~tests.benchmark.work.System`)."""
+    """One cartnet process that stores the shop in PostgreSQL.
+
+    Implements :class:`~tests.benchmark.work.System`.
+    """
 
     name = "cartnet on PostgreSQL"
     does = Shop.does

@@ -1,4 +1,4 @@
-"""What all systems are asked for, and what they have in common."""
+"""The workloads, and the interface that each measured system implements."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from tests.benchmark.load import Load, Timing
 
 @dataclass(frozen=True)
 class Sizes:
-    """The data that each load begins with.
+    """The amount of data that each load starts with.
 
-    :ivar lines: in each user's cart.
-    :ivar rows: of carts that nobody uses, besides: six a cart, with its five lines.
+    :ivar lines: the number of lines in each user's cart.
+    :ivar rows: the number of extra rows of unused carts (one cart and five lines each).
     """
 
     users: int
@@ -28,13 +28,12 @@ class Sizes:
 
 @dataclass(frozen=True)
 class Work:
-    """What so many clients do, with one request in flight each.
+    """A workload for ``clients`` connections, each with one request in flight.
 
-    :ivar what: an order is three adds and a checkout; a sale is an add and a checkout
-        of the one item that everybody wants.
-    :ivar balancer: whether cartnet is asked there, and not at the shard's leader.
-    :ivar rate: of requests that fall due a second, whatever became of earlier ones;
-        0 where each follows the answer to the one before.
+    :ivar kind: the operation. An order is three adds and a checkout. A sale is an add
+        and a checkout of one item that all clients compete for.
+    :ivar balancer: send cartnet's requests to a balancer instead of the shard's leader.
+    :ivar rate: requests per second for an open loop, or 0 for a closed loop.
     """
 
     what: Literal["add", "order", "read", "sale"]
@@ -44,24 +43,24 @@ class Work:
 
 
 class System(Protocol):
-    """Something to measure. Its processes run only while it is measured.
+    """A system to benchmark. Its processes run only while it is being measured.
 
-    :ivar does: the kinds of work that it has something like.
+    :ivar workloads: the kinds of work that it supports.
     """
 
     name: str
     does: tuple[str, ...]
 
     def describe(self) -> str:
-        """Say its version, and what an acknowledgement promises."""
+        """Return the system's version and its durability guarantee."""
 
     def measure(self, work: Work, timing: Timing) -> Load:
-        """Start on fresh data, do the work, and end."""
+        """Start on fresh data, run the workload, and stop."""
 
 
 def copy(source: Path, target: Path) -> None:
-    """Put one folder in another's place, and leave the disk nothing to do for it."""
+    """Replace the folder ``target`` with a copy of ``source``, and sync the disk."""
     shutil.rmtree(target, ignore_errors=True)
-    # Unlike copytree, this keeps the owner, on which PostgreSQL insists.
+    # Unlike copytree, this preserves the owner, which PostgreSQL requires.
     subprocess.run(["cp", "-a", "--reflink=never", source, target], check=True)
     os.sync()

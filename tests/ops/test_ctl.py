@@ -25,7 +25,7 @@ from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 
 class CtlTests(TestCase):
-    """One command, its reply, its success."""
+    """Running one command and reporting whether it succeeded."""
 
     timeout = 20
     password: str | None = None
@@ -55,7 +55,7 @@ class CtlTests(TestCase):
         self.left += 1
 
     async def until_alone(self) -> None:
-        """A client has gone before its connection's end is known here."""
+        """Wait until the server has noticed that all clients have disconnected."""
         while self.factory.connections_count:
             await deferLater(reactor, 0.01)
 
@@ -66,14 +66,14 @@ class CtlTests(TestCase):
         return found
 
     async def test_success(self) -> None:
-        """The reply as it is typed by hand, without greeting and prompt."""
+        """The reply is returned without the greeting and the prompt."""
         self.assertEqual(await self.ctl("leader", "s1"), ("s1r0\n", True))
         self.assertEqual(
             await self.ctl("json", "leader", "s1"), ('{"ok":"s1r0"}\n', True)
         )
 
     async def test_error(self) -> None:
-        """An error line, or an error as JSON, is no success."""
+        """An error reply counts as a failure, both as text and as JSON."""
         self.assertEqual(
             await self.ctl("start", "s1r0"), ("error: s1r0 is alive\n", False)
         )
@@ -82,20 +82,20 @@ class CtlTests(TestCase):
         self.assertFalse(succeeded)
 
     def test_endpoint_that_is_none(self) -> None:
-        """An endpoint that nothing can listen on is one clear line."""
+        """An invalid ``--admin`` endpoint gives a one-line error."""
         for endpoint in ("127.0.0.1:8023", "tcp:127.0.0.1:8023", "nonsense", "none"):
             with self.assertRaisesRegex(ToolError, f"--admin {endpoint}: .*expected"):
                 ctl.run(self.configuration, ["list"], endpoint)
 
     async def test_exit(self) -> None:
-        """exit is a success though the connection ends."""
+        """``exit`` and ``quit`` succeed even though the connection closes."""
         self.assertEqual(await self.ctl("exit"), ("stopping\n", True))
         self.assertEqual(await self.ctl("quit"), ("bye\n", True))
         self.assertEqual(self.left, 1)
 
     async def test_unix_socket(self) -> None:
-        """A socket file does as well as a port."""
-        # Not beside other temporary files: a socket's path has at most 107 bytes.
+        """``ctl`` also connects to a UNIX socket."""
+        # Use a short path, because a socket's path is limited to 107 bytes.
         folder = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, folder)
         path = folder / "s"
@@ -110,12 +110,12 @@ class CtlTests(TestCase):
 
 
 class PasswordTests(CtlTests):
-    """With an admin password, which the configuration has too."""
+    """The same tests with an admin password in the configuration."""
 
     password = "correct horse"
 
     async def test_wrong_password(self) -> None:
-        """A wrong one is an error, and the command is not tried."""
+        """A wrong password gives an error, and the command is not sent."""
         self.configuration = replace(self.configuration, admin_password="wrong")
 
         self.assertEqual(await self.ctl("exit"), ("error: wrong password\n", False))
@@ -123,7 +123,7 @@ class PasswordTests(CtlTests):
 
 
 class NobodyTests(SynchronousTestCase):
-    """Where nothing answers."""
+    """Errors that occur before a connection is made."""
 
     def refused(self, listen: str | None, *words: str) -> str:
         configuration = Configuration(World().topology, admin_listen=listen)
@@ -132,7 +132,7 @@ class NobodyTests(SynchronousTestCase):
         return str(raised.exception)
 
     def test_nothing_answers(self) -> None:
-        """One line says where nothing answers, and why that may be."""
+        """The error names the endpoint and suggests that the cluster is not running."""
         with socket.create_server(("127.0.0.1", 0)) as server:
             port = server.getsockname()[1]
 
@@ -142,11 +142,11 @@ class NobodyTests(SynchronousTestCase):
         self.assertIn(f"tcp:{port}", message)
 
     def test_no_admin_port(self) -> None:
-        """A configuration without an admin port says so."""
+        """A missing or unsupported admin endpoint gives a clear error."""
         self.assertIn("has no admin port", self.refused(None))
         self.assertIn("tcp: and unix:", self.refused("tls:x:port=1"))
         self.assertIn("Connect", self.refused("tcp:1:interface=127.0.0.1"))
 
     def test_bad_command(self) -> None:
-        """A command that is more than one line is not sent."""
+        """A command that contains a newline is not sent."""
         self.assertIn("one line", self.refused("tcp:1", "list\nkill s1r0"))

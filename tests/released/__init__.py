@@ -31,13 +31,13 @@ FORMATS: Final = {FIRST: 2, LATEST: 6}
 def extract(name: str, folder: Path) -> None:
     """Unpack the archive ``NAME.tar.xz`` of this package into a folder."""
     with tarfile.open(Path(__file__).with_name(f"{name}.tar.xz")) as archive:
-        # Python has no filters before 3.11.4, and Debian 12 has 3.11.2.
+        # Extraction filters need Python 3.11.4, and Debian 12 has 3.11.2.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
 
 
 def source(release: str = FIRST) -> Path:
-    """Return a folder that, as the first entry of ``PYTHONPATH``, is that release."""
+    """Return a folder with that release's code, to be put first on ``PYTHONPATH``."""
     return _install(release)
 
 
@@ -46,6 +46,6 @@ def _install(release: str) -> Path:
     folder = Path(mkdtemp(prefix=f"cartnet-{release}-"))
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     extract(release, folder)
-    # As pip does: processes that start at once would all compile it.
+    # Precompile as pip does, or each process that starts would compile it.
     compileall.compile_dir(folder / "cartnet", quiet=1)
     return folder

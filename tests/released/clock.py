@@ -1,8 +1,8 @@
-"""A process as always, but that its wall clock begins at another time.
+"""Run twistd with its wall clock set to another time.
 
-Run as a script: ``clock.py SECONDS PYTHON TWISTD ...`` becomes ``PYTHON TWISTD ...``
-where it is ``SECONDS`` (Unix time) now. Sessions and keys live for days: in old files
-they still do on the day that those were written.
+``clock.py SECONDS PYTHON TWISTD ...`` runs ``TWISTD ...`` as if the Unix time were
+``SECONDS``. Sessions and idempotency keys expire after days, so tests of stored files
+need the date on which those files were written.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Conversations with a cluster: texts in ``conversations/``, one request a line.
+"""Parses the scripted conversations in ``conversations/``.
 
-What a line may be is in :data:`FORMS`. Lines that start with ``#`` tell the story. How
-a request ends in the release stands below it, unless it ends well: ``! not_found``,
-``! 404 not_found``, ``! closed 1009``, or a command's exit status, with words of its
-complaint: ``! 1 is in use``.
+Each line is one request, in one of the :data:`FORMS`, and lines that start with ``#``
+are comments. If a request fails in the release, the next line gives the outcome: ``!
+not_found``, ``! 404 not_found``, ``! closed 1009``, or a command's exit status and part
+of its error message, as in ``! 1 is in use``.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ from tests.released import LATEST, source
 
 FOLDER: Final = Path(__file__).with_name("conversations")
 CONVERSATIONS: Final = sorted(FOLDER.glob("*.txt"))
-"""Those that cover release 0.1.0."""
+"""The conversations that cover release 0.1.0."""
 
 LATEST_CONVERSATIONS: Final = sorted((FOLDER / LATEST).glob("*.txt"))
-"""Those that cover what release 0.5.0 has in addition."""
+"""The conversations that cover what release 0.5.0 added."""
 
 FORMS: Final = {
     "shell": r"\$ (?P<command>.+)",
@@ -35,15 +35,16 @@ FORMS: Final = {
 }
 """The forms of a request.
 
-:shell: a command line; all of a conversation's are typed into one shell.
-:curl: an HTTP request to the console, in curl's words.
-:knock: the handshake of a WebSocket with these headers.
-:send: bytes on a WebSocket, in hexadecimal.
-:say: a line, or a WebSocket's message. ``ann@lb0`` is the connection ``ann`` to the
-    port of lb0, ``@ws`` a WebSocket, ``@admin`` one to the admin port; it is opened
-    where there is none yet. What is asked next is asked after the answer.
-:hear: the next event on a connection, but for signs of life, or (``empty``) such a one.
-:keep: a part of the last answer, for which ``{name}`` stands from now on.
+:shell: a command line. All commands of a conversation run in the same shell.
+:curl: an HTTP request to the console, written as curl's arguments.
+:knock: a WebSocket handshake with the given headers.
+:send: raw bytes on a WebSocket, in hexadecimal.
+:say: a line or a WebSocket message. ``ann@lb0`` is the connection named ``ann`` to
+lb0's port, ``@ws`` is a WebSocket and ``@admin`` is the admin port. Connections are
+opened on first use. The next request waits for the response.
+:hear: the next event on a connection, skipping keep-alives. With ``empty``, the next
+keep-alive.
+:keep: saves part of the last response, which later lines can use as ``{name}``.
 """
 
 _BEFORE: Final = re.compile(r'(?:(\d+) times |until "([^"]+)" )?(.*)')
@@ -53,11 +54,13 @@ _BEFORE: Final = re.compile(r'(?:(\d+) times |until "([^"]+)" )?(.*)')
 class Request:
     """One line of a conversation.
 
-    :ivar place: the file and the line, for messages.
-    :ivar form: the name of one of :data:`FORMS`; ``parts`` are its groups.
-    :ivar times: how often it is made; ``{n}`` counts, and the last answer is compared.
-    :ivar until: it is made until this is found in its answer.
-    :ivar ends: how it ends in the release; empty where it ends well.
+    :ivar place: the file name and line number, for error messages.
+    :ivar form: a key of :data:`FORMS`.
+    :ivar parts: the named groups of that form's pattern.
+    :ivar times: how often to send it. ``{n}`` is the count, and the last response is
+        compared.
+    :ivar until: a pattern. The request is repeated until its response matches.
+    :ivar ends: the expected failure in the release, or "" if the request succeeds.
     """
 
     place: str
@@ -70,7 +73,7 @@ class Request:
 
 
 def read(path: Path) -> list[Request]:
-    """Read a conversation."""
+    """Parse a conversation file."""
     requests: list[Request] = []
     for number, line in enumerate(path.read_text("utf-8").splitlines(), 1):
         if line.startswith("! "):
@@ -83,7 +86,7 @@ def read(path: Path) -> list[Request]:
 
 
 def parse(place: str, line: str) -> Request:
-    """Read one request."""
+    """Parse one request line."""
     before = _BEFORE.fullmatch(line)
     assert before is not None
     times, until, text = before.groups()
@@ -95,10 +98,10 @@ def parse(place: str, line: str) -> Request:
 
 
 def _examples(page: str) -> Iterator[Request]:
-    """What a page of the release has people type into ``nc``.
+    """Yield the ``nc`` examples on one of the release's documentation pages.
 
-    Whoever begins with 1 has a new connection; who goes on from a number has the one
-    that has got so far.
+    A request with id 1 opens a new connection. Any other request continues the
+    connection whose last id was one less.
     """
     text = (source() / page).read_text("utf-8")
     reached: dict[str, int] = {}
@@ -118,7 +121,7 @@ def _examples(page: str) -> Iterator[Request]:
 
 
 def has_ended(answer: dict[str, Any], ends: str) -> bool:
-    """Whether an answer is as a conversation says."""
+    """Return whether a response has the outcome that the conversation expects."""
     status, _, words = ends.partition(" ")
     match answer:
         case {"failed": _}:

@@ -1,7 +1,7 @@
-"""Where today's answers may differ from the release's: its mistakes, once corrected.
+"""The known bugs of a release, where today's responses are allowed to differ.
 
-No program can have relied on them. Anything else that has changed is mended in the
-code, and not listed here.
+No program can have relied on them. Any other difference must be fixed in the code, not
+listed here.
 """
 
 from __future__ import annotations
@@ -33,5 +33,6 @@ CORRECTED: Final[Mapping[Difference, str]] = {
         ("ok.changes.0.by", "ann", "~"),
     )
 }
-"""Each difference as the failing test prints it, and why the release was wrong. One
-that is not there any more fails the test, too."""
+"""Each allowed difference, as the failing test prints it, and why the release was
+wrong. The test also fails if a listed difference no longer occurs.
+"""

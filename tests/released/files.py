@@ -1,9 +1,9 @@
-"""The files that a release left behind, and what it told those who had shopped there.
+"""The replica files that release 0.1.0 wrote, and the responses that it gave.
 
-``files-0.1.0.tar.xz`` has the folder of a stopped cluster, ``cartnet.ini`` and ``db/``.
-In its ``told.json`` are questions, with the answers that the release itself gave once
-it had opened these very files again. ``write_files.py`` has made it. It is never
-changed: a later release adds its own.
+``files-0.1.0.tar.xz`` holds the folder of a stopped cluster: ``cartnet.ini`` and
+``db/``. Its ``told.json`` lists requests, with the responses that the release gave
+after reopening these files. ``write_files.py`` created the archive. It never changes: a
+later release adds its own.
 """
 
 from __future__ import annotations
@@ -28,20 +28,23 @@ ARCHIVE: Final = Path(__file__).with_name("files-0.1.0.tar.xz")
 TOLD: Final = "told.json"
 
 TURN, *PORTS = range(19_500, 19_515)
-"""A cluster's files are for its members' addresses, so these are always the same: below
-those that other tests are given. Whoever uses them has the first one."""
+"""Fixed ports, because the files record their members' addresses. They lie below the
+range that other tests use. The first port serves as a lock on the others.
+"""
 
 FLEETING: Final = frozenset({"message", "revision", "session"})
-"""What may be another each time: sentences, log indexes, new tokens."""
+"""Fields that vary between runs: messages, log indexes and new tokens."""
 
 
 @dataclass(frozen=True)
 class Question:
-    """What was asked, and told.
+    """A recorded request and its response.
 
-    :ivar group: whose leader was asked.
-    :ivar request: without its id; a write has a key, so that asking changes nothing.
-    :ivar answer: without its id, and what is fleeting; of a watch the first event.
+    :ivar group: the group whose leader received the request.
+    :ivar request: the request without its id. Writes have an idempotency key, so
+        repeating them changes nothing.
+    :ivar answer: the response without its id and volatile fields. For a watch, its
+        first event.
     """
 
     group: str
@@ -51,9 +54,9 @@ class Question:
 
 @dataclass(frozen=True)
 class Told:
-    """What is in ``told.json``.
+    """The contents of ``told.json``.
 
-    :ivar stopped_at: when the cluster had stopped, in Unix seconds.
+    :ivar stopped_at: the time at which the cluster was stopped, in Unix seconds.
     """
 
     stopped_at: float
@@ -61,9 +64,9 @@ class Told:
 
 
 def unpack(folder: Path) -> Told:
-    """Put the files into a folder; return what was told of them."""
+    """Unpack the files into a folder, and return the recorded requests."""
     with tarfile.open(ARCHIVE) as archive:
-        # Python has no filters before 3.11.4, and Debian 12 has 3.11.2.
+        # Extraction filters need Python 3.11.4, and Debian 12 has 3.11.2.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
     told = json.loads((folder / TOLD).read_text("utf-8"))
@@ -73,7 +76,7 @@ def unpack(folder: Path) -> Told:
 
 @contextmanager
 def turn() -> Iterator[None]:
-    """Have the ports for oneself: of several runs of these tests one waits."""
+    """Reserve the fixed ports, waiting for any concurrent test run to release them."""
     with socket.socket() as guard:
 
         def is_ours() -> bool:
@@ -88,21 +91,21 @@ def turn() -> Iterator[None]:
 
 
 def start(cluster: Cluster, now: float) -> None:
-    """Start the whole cluster where it is ``now``, in Unix seconds."""
+    """Start the whole cluster with its clock set to ``now``, in Unix seconds."""
     wrapper = [sys.executable, clock.__file__, str(now)]
     cluster.start("all", "--role", "all", wrapper=wrapper)
     cluster.wait_until_serving()
 
 
-# --- Asking --------------------------------------------------------------------------
+# --- Sending requests ----------------------------------------------------------------
 
 
 def answers(
     cluster: Cluster, asked: Iterable[tuple[str, dict[str, Any]]]
 ) -> list[dict[str, Any]]:
-    """Ask the leaders of groups, one question after the other; return what is told."""
+    """Send each request to its group's leader in turn, and return the responses."""
     leaders = {group: cluster.wait_for_leader(group) for group in cluster.groups}
-    # A balancer answers this once it has its copy of the catalogue: carts need that.
+    # A balancer answers this once it has cached the catalogue, which carts need.
     ask(cluster.addresses[leaders["lb"]], {"call": "watch_inventory", "args": {}})
     return [
         lasting(ask(cluster.addresses[leaders[group]], request))
@@ -111,7 +114,7 @@ def answers(
 
 
 def ask(address: str, request: dict[str, Any]) -> dict[str, Any]:
-    """Ask on a connection of its own, until there is an answer that stands."""
+    """Send a request on a new connection, retrying after transient errors."""
 
     def answer() -> dict[str, Any] | None:
         try:
@@ -129,14 +132,14 @@ def ask(address: str, request: dict[str, Any]) -> dict[str, Any]:
 
 
 def lasting(told: Any) -> Any:
-    """Return an answer without what is fleeting."""
+    """Return a response without its volatile fields."""
     if isinstance(told, dict):
         return {k: lasting(v) for k, v in told.items() if k not in FLEETING}
     return [lasting(each) for each in told] if isinstance(told, list) else told
 
 
 def as_then(now: Any, then: Any) -> Any:
-    """Return of an answer what it had ``then``: later versions may tell more."""
+    """Return ``now`` without the fields that the older response ``then`` lacks."""
     if isinstance(now, dict) and isinstance(then, dict):
         return {k: as_then(v, then[k]) for k, v in now.items() if k in then}
     if isinstance(now, list) and isinstance(then, list) and len(now) == len(then):

@@ -1,4 +1,4 @@
-"""Has a conversation with a cluster of one version."""
+"""Plays a scripted conversation against a cluster of one version."""
 
 from __future__ import annotations
 
@@ -39,14 +39,14 @@ PORTS: Final = [
     "console",
     "spare",
 ]
-"""What has a port of its own: ``{lb0}`` is one, in a conversation and in its files."""
+"""The names that each get a free port. Conversations refer to them as ``{lb0}``."""
 
 LENGTHS: Final = {"id32": "i" * 32, "id64": "u" * 64, "long": "x" * ((1 << 20) + 1)}
-"""Texts that are as long as something may be, and one that is too long for anything."""
+"""Strings at the length limits, and one that exceeds every limit."""
 
 
 class Shell:
-    """A shell that remembers its jobs between commands."""
+    """A long-lived shell, so that background jobs survive between commands."""
 
     def __init__(self, folder: Path, environment: Mapping[str, str]) -> None:
         self._folder = folder
@@ -61,7 +61,7 @@ class Shell:
         )
 
     def run(self, command: str) -> Answer:
-        """Run a command line: its exit status, and what it has written."""
+        """Run a command line and return its exit status and output."""
         assert self._process.stdin is not None
         assert self._process.stdout is not None
         line = f"{{ {command}\n}} </dev/null >shell.out 2>shell.err; echo $?\n"
@@ -77,20 +77,20 @@ class Shell:
         }
 
     def close(self) -> None:
-        """End it, with all that it has started."""
+        """Kill the shell and every process that it started."""
         with suppress(ProcessLookupError):
             os.killpg(self._process.pid, signal.SIGKILL)
         self._process.communicate()
         for path in self._folder.glob("*.pid"):
-            # Who went into the background has left the group.
+            # A daemon has left the process group.
             with suppress(ProcessLookupError):
                 os.kill(int(path.read_text()), signal.SIGKILL)
 
 
 class Talk:
-    """A connection on which answers and events come as they like.
+    """A connection on which responses and events arrive in any order.
 
-    :param hear: waits for the next message.
+    :param receive: blocks until the next message arrives.
     """
 
     def __init__(self, line: Line | WebSocket, hear: Callable[[], Answer]) -> None:
@@ -99,7 +99,7 @@ class Talk:
         self._unasked: deque[Answer] = deque()
 
     def answer(self, said: str) -> Answer:
-        """Wait for the answer to what was said, and keep what comes before it."""
+        """Wait for the response to ``sent``, and queue any messages that precede it."""
         try:
             request = json.loads(said)
         except ValueError:
@@ -112,8 +112,10 @@ class Talk:
             self._unasked.append(heard)
 
     def event(self, *, empty: bool) -> Answer:
-        """Wait for an event that says something, or for one that does not, or for
-        whatever else comes unasked."""
+        """Return the next unsolicited message.
+
+        With ``empty``, events with content are skipped. Without it, keep-alives are.
+        """
         while True:
             heard = self._unasked.popleft() if self._unasked else self._next()
             if "event" not in heard or _is_empty(heard["event"]) is empty:
@@ -129,19 +131,17 @@ class Talk:
 
 
 def _is_empty(event: Answer) -> bool:
-    """Whether it is but a sign of life."""
+    """Return whether an event is only a keep-alive."""
     return event.get("full") is False and not (event["items"] or event["removed"])
 
 
 class Player:
-    """One side of a conversation: its connections, its shell, and the names that stand
-    for what differs from cluster to cluster.
+    """Plays one side of a comparison, with its own shell, ports and connections.
 
-    :ivar names: what ``{name}`` stands for.
-
-    :param release: have it with the release, not with today's code.
-    :param engine: the database that has the shop's objects, if one has.
-    :param version: of the release.
+    :ivar names: the value of each ``{name}`` placeholder.
+    :param release: run the released code instead of today's.
+    :param engine: the PostgreSQL URL, or "" to use replicas.
+    :param version: the release's version number.
     :param files: the folder with the conversation's configuration and other files.
     """
 
@@ -189,7 +189,7 @@ class Player:
 
     @property
     def placeholders(self) -> dict[str, str]:
-        """What stands in an answer for what differs from cluster to cluster."""
+        """The cluster-specific values to replace with placeholders in responses."""
         return {
             name: part
             for name, part in self.names.items()
@@ -197,9 +197,9 @@ class Player:
         }
 
     def answers(self, requests: Sequence[Request]) -> Iterator[Answer]:
-        """Make requests, one after the other; give the answer of each.
+        """Send the requests in order, and yield each response.
 
-        The first that fails is the last: its answer is ``{"failed": why}``.
+        If a request cannot be completed, yield ``{"failed": reason}`` and stop.
         """
         for request in requests:
             try:
@@ -222,7 +222,7 @@ class Player:
         self.names[name] = str(value)
 
     def _answer(self, request: Request) -> None:
-        """Ask until the answer is the one that is waited for."""
+        """Repeat a request until its response matches its ``until`` pattern."""
         until = re.compile(self._filled(request.until))
         ask: Callable[..., Answer] = getattr(self, f"_do_{request.form}")
 
@@ -236,7 +236,7 @@ class Player:
     def _filled(self, text: str) -> str:
         return re.sub(r"\{([a-z]\w*)\}", lambda found: self.names[found[1]], text)
 
-    # --- the forms of a request (FORMS) -----------------------------------------------
+    # --- One method for each request form in FORMS -----------------------------------
 
     def _do_shell(self, command: str) -> Answer:
         return self._shell.run(self._filled(command))
@@ -306,7 +306,7 @@ class Player:
 
 
 def play(player: Player, requests: list[Request]) -> list[Any]:
-    """All answers, without what differs from run to run, and as they came."""
+    """Play the requests, and return each response both raw and normalised."""
     with closing(player):
         answers = list(player.answers(requests))
         return [(answer, plain(answer, player.placeholders)) for answer in answers]
@@ -315,9 +315,9 @@ def play(player: Player, requests: list[Request]) -> list[Any]:
 def play_both(
     release: Player, other: Player, requests: list[Request]
 ) -> Iterator[tuple[Request, Any, Any]]:
-    """Have a conversation with two at once; give each request with the answers of both.
+    """Play a conversation on both sides at once. Yield each request and both responses.
 
-    A side that has failed has answered no more: that is the last difference.
+    If one side fails, its failure is the last response.
     """
     with ThreadPoolExecutor() as pool:
         released = pool.submit(play, release, requests)

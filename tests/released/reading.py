@@ -1,4 +1,4 @@
-"""What a program makes of an answer: as much of it as is documented."""
+"""Reduces a response to the documented parts that a program may rely on."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from collections.abc import Iterable
 from typing import Any, Final
 
 HEADERS: Final = ("Content-Type", "Allow", "Retry-After", "X-Request-Id")
-"""Those that are documented, besides cookies."""
+"""The documented response headers, apart from cookies."""
 
 Answer = dict[str, Any]
 
 
 def parsed(text: str) -> Any:
-    """A text, or the JSON that it is."""
+    """Decode ``text`` if it is a JSON object, or else return it unchanged."""
     return json.loads(text) if text.startswith("{") else text
 
 
 def read_response(response: http.client.HTTPResponse) -> Answer:
-    """A response's status, headers and body."""
+    """Return an HTTP response's status, headers, cookies and body."""
     body: Any = response.read().decode()
     kind = response.getheader("Content-Type", "")
     if kind.startswith("application/json"):
@@ -49,8 +49,11 @@ def read_response(response: http.client.HTTPResponse) -> Answer:
 
 
 def _described(document: Answer) -> Answer:
-    """What a description lets a client's author count on; what a request must have is a
-    list, since more of that would be too much for old clients."""
+    """Reduce an OpenAPI document to the names that clients depend on.
+
+    Required parameters are a list, which is compared exactly: a new required parameter
+    would break old clients.
+    """
     schemas = document["components"]["schemas"]
     return {
         "paths": {
@@ -79,7 +82,7 @@ def _operation(operation: Answer) -> Answer:
 
 
 def _measured(text: str) -> Answer:
-    """The type of each metric, and the labels of each series."""
+    """Return the type of each Prometheus metric and the labels of each series."""
     series: Answer = {}
     for name, labels in re.findall(r"(?m)^(\w+)(?:\{(.*)\})? \S+$", text):
         series.setdefault(name, {}).update(_names(re.findall(r"(\w+)=", labels)))

@@ -1,4 +1,4 @@
-"""What users of the release did, and everything that they asked."""
+"""The customers' and operator's actions that filled release 0.1.0's stored files."""
 
 from __future__ import annotations
 
@@ -26,18 +26,19 @@ USERNAMES: Final = {
     "o" * 64: "o" * 64,
     "Last_One": "last_one",
 }
-"""As they are typed, and what NFKC and case folding make of them."""
+"""Each username as typed, and its form after NFKC normalisation and case folding."""
 
 ROLES: Final = 4
-"""Users that each shard has to have."""
+"""The number of users needed on each shard."""
 
 
 class Story:
-    """Users shop in a cluster. All that they ask can be asked again without changing
-    anything: their writes have keys.
+    """Shops in a cluster as several users, and records every request.
 
-    :ivar asked: requests, with the group whose leader they go to.
-    :ivar users: by shard, the typed name and the session of each.
+    All writes have idempotency keys, so the requests can be replayed without effect.
+
+    :ivar requests: each request, with the group whose leader receives it.
+    :ivar users: the typed name and the session of each user, by shard.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -55,7 +56,7 @@ class Story:
         refused: str | None = None,
         **fields: Any,
     ) -> dict[str, Any]:
-        """Ask; the answer must be an error of the code ``refused``, or none."""
+        """Send and record a request. Expect the error code ``refused``, or success."""
         request = {"call": call, "args": args or {}, **fields}
         self.asked.append((group, request))
         leader = self._cluster.wait_for_leader(group)
@@ -73,7 +74,7 @@ class Story:
         refused: str | None = None,
         **args: Any,
     ) -> dict[str, Any]:
-        """Do a write, under a new key where none is given."""
+        """Send a write, with a new idempotency key unless one is given."""
         key = key or next(self._keys)
         return self.ask(call, args, refused=refused, session=session, key=key)
 
@@ -82,10 +83,10 @@ class Story:
         session: str = self.ask("login", account)["session"]
         return session
 
-    # --- Who does what ---------------------------------------------------------------
+    # --- The users' actions ----------------------------------------------------------
 
     def register(self) -> None:
-        """Make accounts until both shards have enough."""
+        """Create accounts until both shards have enough users."""
         for typed, username in USERNAMES.items():
             account = {"username": typed, "password": PASSWORD}
             made = self.ask("create_account", account, key="mine")
@@ -98,7 +99,7 @@ class Story:
         self.ask("create_account", account, key="other", refused="username_taken")
 
     def shop(self, shard: str) -> None:
-        """Have a shard's first users shop, each in a way of their own."""
+        """Let a shard's first four users shop, each in a different way."""
         regular, picky, collector, newcomer, *_ = self.users[shard]
         self._order_often(regular[1])
         self._be_refused(picky[1])
@@ -115,7 +116,7 @@ class Story:
                 self.do(session, "checkout", expected_total=cart["total"])
 
     def _be_refused(self, session: str) -> None:
-        """End with a cart that could be bought."""
+        """Provoke several errors, and end with a cart that could be checked out."""
         self.do(session, "add_to_cart", item="pot-kyusu", quantity=7, key="pots")
         self.do(session, "add_to_cart", item="tea-sencha", quantity=1)
         self.do(session, "checkout", refused="out_of_stock")
@@ -126,7 +127,7 @@ class Story:
         self.do(session, "add_to_cart", **other, key="pots", refused="conflict")
 
     def _use_three_devices(self, typed: str, session: str) -> None:
-        """Log out at the third."""
+        """Log in three times, and log out of the third session."""
         self.do(session, "add_to_cart", item="poster-old", quantity=2)
         self.do(self.log_in(typed), "add_to_cart", item="cake-crepe", quantity=1)
         third = self.log_in(typed)
@@ -134,7 +135,7 @@ class Story:
         self.ask("whoami", session=third, refused="unauthenticated")
 
     def operate(self) -> None:
-        """Change prices and stock, remove items, and bring one back."""
+        """Change prices and stock, remove items, and add one of them again."""
         session = self.log_in("operator", self._cluster.operator_password())
         before = self.ask("get_inventory")["revision"]
         changed = {"item": "cup-raku", "name": "楽茶碗 (黒)", "price": 19900}
@@ -150,9 +151,9 @@ class Story:
         self.ask("watch_inventory", {"from_revision": before}, group="it")
 
     def begin_checkouts(self) -> list[str]:
-        """Check out where no checkout ends; return the orders, which stay pending.
+        """Begin checkouts that cannot finish, and return the pending orders' ids.
 
-        One of them, at ``s2``, expects a wrong price.
+        One of them, on ``s2``, expects a wrong price.
         """
         orders = []
         for shard, user, total in (("s1", 0, 2490), ("s2", 0, 1), ("s2", 3, 2490)):
@@ -171,8 +172,8 @@ class Story:
         return orders
 
     def look(self) -> None:
-        """See all that there is, once what was pending is decided."""
-        # Asked again, a checkout waits for its decision: so these come first.
+        """Wait for the pending orders to be decided, then read all the shop's data."""
+        # A repeated checkout waits for its decision, so send the checkouts first.
         self.asked.sort(key=lambda asked: asked[1]["call"] != "checkout")
         answers(self._cluster, self.asked)
         self.ask("get_inventory")
@@ -182,7 +183,7 @@ class Story:
             self._look_at_orders(session)
 
     def _look_at_orders(self, session: str) -> None:
-        """Page after page, and those of the last one by themselves."""
+        """Read all pages of a user's orders, then each order of the last page."""
         args: dict[str, Any] = {"limit": 3}
         while True:
             page = self.ask("list_orders", args, session=session)

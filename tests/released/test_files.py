@@ -1,4 +1,4 @@
-"""What users stored with a release is there, whole, in the version at hand."""
+"""Today's code reads everything that release 0.1.0 stored."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ class FilesTests(SynchronousTestCase):
     """The files of release 0.1.0."""
 
     def test_tools(self) -> None:
-        """The tools read them as they are, and leave them so."""
+        """``check`` and ``databases`` read the old files without changing them."""
         with running(Path(self.mktemp()), ports=PORTS) as cluster:
             unpack(cluster.folder)
 
             def contents() -> dict[str, str]:
-                """Without SQLite's -shm files, which are its own affair."""
+                """Hash each file, except SQLite's transient -shm files."""
                 return {
                     path.name: sha256(path.read_bytes()).hexdigest()
                     for path in cluster.folder.glob("db/*")
@@ -43,8 +43,7 @@ class FilesTests(SynchronousTestCase):
             self.assertEqual(contents(), before)
 
     def test_opened(self) -> None:
-        """Everybody is told what the release told them, and shops on; then the files
-        are sound, and open again."""
+        """The old files give the recorded responses, take new orders, and open again."""
         with turn(), running(Path(self.mktemp()), ports=PORTS) as cluster:
             told = unpack(cluster.folder)
             asked = [(each.group, each.request) for each in told.questions]
@@ -67,7 +66,7 @@ class FilesTests(SynchronousTestCase):
             cluster.stop()
 
     def _shop_on(self, cluster: Cluster, told: Told) -> None:
-        """Buy what is in the carts, and one item more: so much less is in stock."""
+        """Add one item to each cart, check out, and verify that the stock has fallen."""
         left = self._stock(cluster)
         orders = 0
         for question in told.questions:
@@ -75,7 +74,7 @@ class FilesTests(SynchronousTestCase):
             if question.request["call"] != "get_cart" or not cart["items"]:
                 continue
             if any(line["price"] is None for line in cart["items"]):
-                continue  # Something of it is not sold any more.
+                continue  # The cart has an item that is no longer sold.
             with Customer("", cluster.balancers) as customer:
                 customer.session = question.request["session"]
                 more = customer.call("add_to_cart", {"item": "A", "quantity": 1})

@@ -1,4 +1,4 @@
-"""Processes of a release and of the version at hand meet."""
+"""Handshakes between release 0.1.0 and today's code."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ def released() -> Any:
 
 
 class ReleasedHelloTests(SynchronousTestCase):
-    """Release 0.1.0 goes on as it did."""
+    """Today's handshake is compatible with that of release 0.1.0."""
 
     def setUp(self) -> None:
         self.old = released()
 
     def shake(self, dialer: Any, listener: Any, purpose: str) -> tuple[Any, Any, bytes]:
-        """Have two releases shake hands; return whom each met, and the first answer."""
+        """Run a handshake. Return each side's view of its peer, and the first reply."""
 
         def side(release: Any, which: str, **fields: Any) -> Any:
             mine = release.Identity(cluster="demo", **fields)
@@ -52,7 +52,7 @@ class ReleasedHelloTests(SynchronousTestCase):
         return one.peer, other.peer, first
 
     def test_members(self) -> None:
-        """Members say all that they are, whoever dials."""
+        """Members exchange their full identity, whichever release dials."""
         for dialer, listener in ((self.old, handshake), (handshake, self.old)):
             met, dialled_by, _ = self.shake(dialer, listener, "peer")
 
@@ -60,7 +60,7 @@ class ReleasedHelloTests(SynchronousTestCase):
             self.assertEqual(dialled_by.members, "m")
 
     def test_clients(self) -> None:
-        """The release's clients hear whom they have reached, and whether it leads."""
+        """An old client learns which replica it has reached, and whether that leads."""
         for purpose in ("client", "supervisor"):
             met, _, first = self.shake(self.old, handshake, purpose)
 
@@ -68,7 +68,7 @@ class ReleasedHelloTests(SynchronousTestCase):
             self.assertNotIn("founders", msgspec.json.decode(first)["hello"])
 
     def test_versions(self) -> None:
-        """Each side knows which version the other speaks."""
+        """Each side learns the other's format version."""
         met, _, _ = self.shake(handshake, self.old, "client")
         _, dialled_by, _ = self.shake(self.old, handshake, "client")
 

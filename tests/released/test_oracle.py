@@ -1,7 +1,8 @@
-"""The release's machines, which are SQL for each command, are the oracle of today's.
+"""Checks today's state machines against those of release 0.1.0, as an oracle.
 
-Both get one random log, as the members of a group do while it is upgraded. Today's is
-driven through its storage alone, which applies, flushes and restarts at random moments.
+The release runs plain SQL for each command. Both get the same random log, as the
+members of a group do during an upgrade. Today's machine is driven only through its
+storage, which applies, flushes and restarts at random moments.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from tests.replication.storage.doubles import InlineDisk, sqlite, storage
 ENTRIES: Final = 600
 
 MEMORY: Final = "/dev/shm" if Path("/dev/shm").is_dir() else None
-"""Where syncs take no time."""
+"""A folder in memory, where syncs are instant."""
 
 RULES: Final = {
     "KEYS_PER_USER_MAX": 6,
@@ -40,7 +41,7 @@ RULES: Final = {
     "SESSIONS_ENDED_AT_ONCE_MAX": 2,
     "CART_LINES_MAX": 4,
 }
-"""Limits of both sides, so small that a short log comes to each."""
+"""Limits for both sides, small enough for a short log to reach each of them."""
 
 CACHES: Final = (
     {"OBJECTS_KEPT_MAX": 1, "OBJECTS_UNWRITTEN_MAX": 1},
@@ -65,12 +66,12 @@ def rows(cursor: Any, tables: list[str]) -> Rows:
 
 def plain(answer: Any) -> tuple[str, Any]:
     if isinstance(answer, state.Cart):
-        answer = carts.shown(answer)  # Left to the replica at which somebody waits.
+        answer = carts.shown(answer)  # A cart is formatted only for a waiting client.
     return type(answer).__name__, msgspec.json.decode(msgspec.json.encode(answer))
 
 
 def cut(today: Any, former: Any) -> Any:
-    """Today's answer without the fields that have been added since."""
+    """Return today's result without the fields that were added since the release."""
     if isinstance(today, dict) and isinstance(former, dict):
         return {key: cut(today[key], former[key]) for key in today if key in former}
     if isinstance(today, list | tuple) and type(today) is type(former):
@@ -79,9 +80,9 @@ def cut(today: Any, former: Any) -> Any:
 
 
 class Commands:
-    """Draws commands of the release's, many of which have been there before.
+    """Generates random commands in the release's format, with many repeats.
 
-    :ivar begun: the answers to checkouts, some of which are pending.
+    :ivar begun: the results of begun checkouts, some of which are still pending.
     """
 
     def __init__(self, random: Random) -> None:
@@ -184,7 +185,7 @@ class Commands:
 
 
 class Oracle:
-    """A random log, and what the release has after each entry, by its index."""
+    """A random log, with the release's result, rows and digest after each entry."""
 
     def __init__(self, kind: str, seed: int) -> None:
         self.entries: list[Entry] = []
@@ -209,22 +210,22 @@ class Oracle:
 
 
 class OracleTests(SynchronousTestCase):
-    """Answers, rows and digests are the release's, whatever is kept in memory."""
+    """Results, rows and digests match the release's, with any cache size."""
 
     def test_shard(self) -> None:
-        """Accounts, sessions, keys, carts and orders."""
+        """The shard's accounts, sessions, keys, carts and orders match."""
         self.compare("shard", seeds=6)
 
     def test_inventory(self) -> None:
-        """The operator's sessions and keys, items and takings."""
+        """The inventory's sessions, keys, items and allocations match."""
         self.compare("inventory", seeds=3)
 
     def test_directory(self) -> None:
-        """The homes of users."""
+        """The directory's shard assignments match."""
         self.compare("balancer", seeds=1)
 
     def limit(self, limits: dict[str, int]) -> None:
-        """Set limits in each module of either release that has imported them."""
+        """Patch limits in every module of either release that uses them."""
         for name, value in limits.items():
             users = [
                 module
@@ -244,7 +245,7 @@ class OracleTests(SynchronousTestCase):
         for seed in range(seeds * (TIMES or 1)):
             oracle = Oracle(kind, seed)
             for number, cache in enumerate(CACHES):
-                # A digest makes the tables catch up, so most runs have few.
+                # A digest forces a flush, so most runs compute only a few.
                 self.every = 1 if seed == number else 97
                 self.limit({**cache, "DIGEST_ENTRIES": self.every})
                 self.case = f"seed {seed}, {cache}"
@@ -275,7 +276,7 @@ class OracleTests(SynchronousTestCase):
         self.index = self.successResultOf(self.store.open()).applied_index
 
     def apply_through(self, last: int, random: Random) -> None:
-        """As a replica does: in memory as far as that goes, else with the disk."""
+        """Apply entries as a replica does: in memory if possible, else on the disk."""
         while self.index < last:
             if random.random() < 0.8:
                 self.applied(

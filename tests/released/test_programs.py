@@ -1,7 +1,7 @@
-"""Programs written for the release get from today's version what they are used to.
+"""Programs written for a release still work with today's code.
 
-Each conversation is had with two real clusters, one of the release and one of today's
-version, side by side; the answers of the first say what is right.
+Each conversation is played against two real clusters side by side, one of the release
+and one of today's code. The release's responses are the expected ones.
 """
 
 from __future__ import annotations
@@ -44,8 +44,7 @@ def cases() -> Iterator[Any]:
 
 @pytest.mark.parametrize("version", RELEASES)
 def test_versions(version: str, tmp_path: Path) -> None:
-    """What is said to be the release is, and today's version is another one: else
-    something would be compared with itself."""
+    """The two sides really run different code, so the comparison is meaningful."""
     where = parse("here", "$ python -c 'import cartnet; print(cartnet.__file__)'")
     for release in (True, False):
         player = Player(tmp_path / str(release), release=release, version=version)
@@ -55,7 +54,7 @@ def test_versions(version: str, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("version", "path"), list(cases()))
 def test_conversation(version: str, path: Path, tmp_path: Path) -> None:
-    """Every answer has all that the release's answer has."""
+    """Every response contains everything that the release's response contains."""
     player = partial(Player, version=version, files=path.parent)
     release = player(tmp_path / "release", release=True)
     today = player(tmp_path / "today", release=False)
@@ -64,7 +63,7 @@ def test_conversation(version: str, path: Path, tmp_path: Path) -> None:
 
 
 def compare(release: Player, today: Player, requests: list[Request]) -> None:
-    """Fail on any difference but the known corrections, and if one of those is gone."""
+    """Fail unless the differences are exactly the known corrections."""
     found: list[Difference] = []
     for request, theirs, ours in play_both(release, today, requests):
         assert has_ended(theirs[0], request.ends), (request.place, theirs[0])

@@ -1,4 +1,4 @@
-"""What a program would miss is found, and what is new disturbs nobody."""
+"""The comparison reports breaking changes and ignores additions."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ LIST = "s1r0  127.0.0.1:5005  alive  leader  term=1\ns1r1  127.0.0.1:5006  dead 
 
 
 class ComparingTests(SynchronousTestCase):
-    """An answer of the release beside one of today's."""
+    """Comparing a release's response with today's."""
 
     def found(self, released: Any, today: Any, request: str = "") -> list[str]:
-        """Where they differ."""
+        """Return the paths at which the two responses differ."""
         pair = plain(released, {}), plain(today, {})
         return [each.at for each in differences(request, *pair)]
 
     def test_fields(self) -> None:
-        """Fields may be added, and none may go, have another value or another type."""
+        """Fields may be added, but not removed or changed in value or type."""
         self.assertEqual(self.found(CART, CART | {"discount": 0}), [])
         less = {name: part for name, part in CART.items() if name != "pending"}
         self.assertEqual(self.found(CART, less), ["pending"])
@@ -38,7 +38,7 @@ class ComparingTests(SynchronousTestCase):
         self.assertEqual(self.found(CART, CART | {"items": free}), ["items.0.price"])
 
     def test_what_varies(self) -> None:
-        """Of what differs from run to run the type has to be the same."""
+        """Fields that vary between runs are compared only by type."""
         self.assertEqual(self.found(CART, CART | {"version": 4}), [])
         self.assertEqual(self.found(CART, CART | {"version": "4"}), ["version"])
         quick, idle = {"write_p50_ms": 2.5}, {"write_p50_ms": None}
@@ -49,13 +49,13 @@ class ComparingTests(SynchronousTestCase):
         self.assertEqual(self.found({"session": token}, {"session": ""}), ["session"])
 
     def test_names(self) -> None:
-        """What was given or kept is known again: another order is another one."""
+        """A saved value gets its own placeholder, so it differs from other order ids."""
         names = {"order": "988b87e76cea0151-18"}
         self.assertEqual(plain("988b87e76cea0151-18", names), "{order}")
         self.assertEqual(plain("988b87e76cea0151-19", names), "ORDER")
 
     def test_lines(self) -> None:
-        """Lines and columns may be added, at the end or between."""
+        """Lines may be added anywhere, and columns at the end of a line."""
         more = (
             LIST.replace("term=1", "term=2 load=7") + "s1r2  127.0.0.1:5007  dead  -\n"
         )

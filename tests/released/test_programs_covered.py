@@ -1,4 +1,4 @@
-"""The conversations leave out nothing that the release's pages have in their tables."""
+"""The conversations use every name in the tables of release 0.1.0's documentation."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ Row = list[str]
 
 @cache
 def tables() -> dict[str, list[Row]]:
-    """The rows of the release's tables, by page, section and first heading."""
+    """Return the rows of each table, keyed by page, section and first column heading."""
     found: dict[str, list[Row]] = defaultdict(list)
     for page in PAGES:
         section = name = ""
@@ -66,16 +66,16 @@ def tables() -> dict[str, list[Row]]:
 
 
 def code(cell: str) -> list[str]:
-    """What is set as code."""
+    """Return the code spans in a table cell."""
     return re.findall(r"`([^`]+)`", cell.replace("\\|", "|"))
 
 
 def options(text: str) -> set[str]:
-    """The options in a command line."""
+    """Return the options in a command line."""
     return set(re.findall(r"(?<![\w-])--?[a-z][\w-]*", text))
 
 
-# --- what there is in the conversations -----------------------------------------------
+# --- The contents of the conversations ------------------------------------------------
 
 
 @cache
@@ -84,19 +84,19 @@ def requests() -> list[Request]:
 
 
 def good() -> list[Request]:
-    """Those that end well."""
+    """Return the requests that succeed."""
     return [request for request in requests() if not request.ends]
 
 
 @cache
 def ends() -> set[str]:
-    """How the others end."""
+    """Return the expected outcomes of the requests that fail."""
     return {request.ends for request in requests()} - {""}
 
 
 @cache
 def said() -> list[tuple[str, dict[str, Any]]]:
-    """Lines and messages that are requests: how each ends, and what it says."""
+    """Return the expected outcome and decoded JSON of each line or WebSocket request."""
     found = []
     for request in requests():
         text = re.sub(r"{\w+}", "0", request.parts.get("said", ""))
@@ -106,13 +106,15 @@ def said() -> list[tuple[str, dict[str, Any]]]:
 
 
 def typed(words: str) -> list[str]:
-    """Command lines that end well and have these words."""
+    """Return the successful command lines that contain ``words``."""
     lines = [request.parts.get("command", "") for request in good()]
     return [line for line in lines if words in line]
 
 
 def asked(method: str, path: str) -> list[str]:
-    """HTTP requests that end well, for a path with its ``{placeholders}``."""
+    """Return the successful HTTP requests for a path, which may have
+    ``{placeholders}``.
+    """
     found = []
     for request in good():
         words = shlex.split(request.parts.get("words", ""))
@@ -123,7 +125,7 @@ def asked(method: str, path: str) -> list[str]:
     return found
 
 
-# --- what of a row there is not -------------------------------------------------------
+# --- The names in a table row that no conversation uses -------------------------------
 
 
 def no_field(row: Row) -> Iterable[str]:
@@ -131,7 +133,7 @@ def no_field(row: Row) -> Iterable[str]:
 
 
 def no_call(row: Row) -> Iterator[str]:
-    """A call that ends well, with each argument, and each error of its own."""
+    """Yield a call, its arguments and its errors, if no request uses them."""
     for call in code(row[0]):
         mine = [(end, line) for end, line in said() if line["call"] == call]
         done = [line.get("args", {}) for end, line in mine if not end]
@@ -154,7 +156,7 @@ def no_status(row: Row) -> Iterable[str]:
 
 
 def no_route(row: Row) -> Iterator[str]:
-    """A route, with each query parameter and command that its row names."""
+    """Yield a route, its query parameters and its commands, if no request uses them."""
     (route,) = code(row[0])
     method, path = route.split()
     found = asked(method, f"/api/v1{path}")
@@ -171,14 +173,14 @@ def no_path(row: Row) -> Iterable[str]:
 
 
 def no_option(words: str, column: int = 0) -> Callable[[Row], Iterable[str]]:
-    """Options in command lines that have these words."""
+    """Return a check for options that no command line with ``words`` uses."""
     return lambda row: (
         options(" ".join(code(row[column]))) - options(" ".join(typed(words)))
     )
 
 
 def no_tool(row: Row) -> Iterator[str]:
-    """A tool, with each option that its row names."""
+    """Yield a subcommand and its options, if no command line uses them."""
     for usage in code(row[0]):
         tool = re.sub(r" [A-Z].*", "", usage)
         lines = typed(tool)
@@ -188,7 +190,7 @@ def no_tool(row: Row) -> Iterator[str]:
 
 
 def no_key(row: Row) -> Iterable[str]:
-    """A key; where the section is not said it is that of a row before."""
+    """Return the configuration keys that no ``.ini`` file sets."""
     known = set()
     for path in FOLDER.glob("*.ini"):
         parser = ConfigParser()
@@ -200,7 +202,7 @@ def no_key(row: Row) -> Iterable[str]:
 
 
 def no_command(row: Row) -> Iterator[str]:
-    """A command of the admin line, with as many words as it may have."""
+    """Yield each argument count of an admin command that no request uses."""
     lines = [
         request.parts["said"].removeprefix("json ").split()
         for request in good()
@@ -216,7 +218,7 @@ def no_command(row: Row) -> Iterator[str]:
 
 
 def no_complaint(row: Row) -> Iterable[str]:
-    """What a start may say in place of starting."""
+    """Return the startup errors that no conversation provokes."""
     complaints = {end.partition(" ")[2] for end in ends() if end.startswith("1 ")}
     return [text for text in code(row[0]) if not any(c in text for c in complaints)]
 
@@ -238,14 +240,14 @@ LACKS: Final[dict[str, Callable[[Row], Iterable[str]]]] = {
     "docs/operations.md, Checking a running cluster: option": no_option("check --live"),
     "docs/operations.md, What start errors mean: error": no_complaint,
 }
-"""For each table what says of a row which of its names no request has."""
+"""For each table, the function that finds a row's names that no request uses."""
 
 
 class CoveredTests(SynchronousTestCase):
-    """What is documented is asked for, and so compared."""
+    """Everything documented is requested, and therefore compared."""
 
     def test_tables(self) -> None:
-        """Every name in every table is in a request."""
+        """Every name in every table occurs in a request."""
         self.assertEqual(tables().keys(), LACKS.keys() | ELSEWHERE.keys())
         lacking = {
             f"{table}: {name}"
@@ -257,14 +259,14 @@ class CoveredTests(SynchronousTestCase):
         self.assertEqual(lacking, set())
 
     def test_close_codes(self) -> None:
-        """WebSockets are closed with every code that the API's page tells."""
+        """Every documented WebSocket close code is provoked."""
         page = (source() / "docs" / "api.md").read_text("utf-8")
         (told,) = re.findall(r"by which close code \(([\d, ]+)\)", page)
         codes = {f"closed {number}" for number in told.split(", ")}
         self.assertEqual(codes - ends() - NOT_PROVOKED.keys(), set())
 
     def test_corrections(self) -> None:
-        """What is allowed to differ is asked for, too."""
+        """Every listed correction belongs to a request in some conversation."""
         corrected = {difference.request for difference in CORRECTED}
         paths = (*CONVERSATIONS, *LATEST_CONVERSATIONS)
         asked = {request.text for path in paths for request in read(path)}

@@ -1,4 +1,4 @@
-"""The examples on the release's page about HTTP come out as they did."""
+"""The examples in release 0.1.0's HTTP documentation still work."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.web import test_documented
 
 
 class ReleasedPageTests(test_documented.DocumentedTests):
-    """What the page shows is there; there may be more."""
+    """Responses contain everything that the page shows, and may contain more."""
 
     @property
     def page(self) -> Path:
@@ -31,7 +31,7 @@ class ReleasedPageTests(test_documented.DocumentedTests):
 
     @override
     def test_tables(self) -> None:
-        """Every route on the page is one."""
+        """Every route on the page still exists."""
         routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", self.page.read_text("utf-8"))
         self.assertGreater(len(routes), 15)
         self.assertLessEqual({*routes}, {(each.method, each.path) for each in ROUTES})

@@ -1,4 +1,4 @@
-"""Programs written for release 0.5.0 on PostgreSQL get the answers that they know."""
+"""Programs written for release 0.5.0 on PostgreSQL still work with today's code."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.released.test_programs import compare
 
 @pytest.mark.parametrize("name", ["accounts", "catalogue", "http", "orders"])
 def test_conversation(name: str, tmp_path: Path, server: Server) -> None:
-    """The release and today's version each have a database of their own."""
+    """Responses match the release's when each side has its own database."""
     player = partial(Player, version=LATEST, files=FOLDER / LATEST)
     release, today = (
         player(

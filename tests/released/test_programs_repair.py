@@ -1,5 +1,7 @@
-"""The release's manual has a script that repairs a stopped group: people keep such
-things, and it uses the package itself."""
+"""The repair script in release 0.1.0's manual still works.
+
+The script imports cartnet, and operators may have kept a copy of it.
+"""
 
 from __future__ import annotations
 
@@ -19,10 +21,10 @@ INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 
 
 class RepairTests(SynchronousTestCase):
-    """ "Repairing a stopped group", with the release's words and today's files."""
+    """Runs the script from "Repairing a stopped group" on today's files."""
 
     def test_most_are_lost(self) -> None:
-        """A group that has lost two files of three serves again what the third has."""
+        """A group that lost two of its three files serves the third one's data again."""
         with running(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
             cluster.start_all()
             cluster.wait_until_leads("it0")

@@ -40,7 +40,8 @@ class Rollout:
         for host in range(len(cluster.balancers)):
             self._start(host, {"PYTHONPATH": str(source(LATEST))})
             if "it" not in cluster.groups:
-                # Processes of the release complain if they create the tables at once.
+                # The release's processes log errors if they create the tables
+                # concurrently.
                 cluster.wait_until_says(f"host{host}", "serving after")
         cluster.wait_until_serving()
         with Customer("operator", cluster.balancers, PASSWORD) as operator:
@@ -93,7 +94,7 @@ class Rollout:
                 self.orders[order["id"]] = staff.call("get_order", named)
 
     def verify(self) -> None:
-        """Every order is there as it was, with its stock taken and three events."""
+        """Check that every order is unchanged, has its stock and has three events."""
         with self._staff(self.cluster.balancers[0]) as staff:
             found = {each["id"]: each for each in staff.call("find_orders")["orders"]}
             assert found.keys() == self.orders.keys()
@@ -107,7 +108,7 @@ class Rollout:
 
 @pytest.mark.standard
 def test_replicas(tmp_path: Path) -> None:
-    """Old leaders have a new follower, then new leaders have an old follower."""
+    """A rolling upgrade works with old leaders and then with new ones."""
     groups = {"lb": 3, "s1": 3, "it": 3}
     with running(tmp_path / "cluster", groups, extra=SETTINGS) as cluster:
         rollout = Rollout(cluster)

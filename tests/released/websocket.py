@@ -1,4 +1,4 @@
-"""A blocking WebSocket client, as far as a conversation needs one (RFC 6455)."""
+"""A minimal blocking WebSocket client (RFC 6455) for the conversations."""
 
 from __future__ import annotations
 
@@ -12,15 +12,14 @@ from typing import Any
 TEXT, CLOSE, PING = 1, 8, 9
 
 KEY = "dGhlIHNhbXBsZSBub25jZQ=="
-"""Any will do: nobody here guards against a cache between."""
+"""A fixed key is fine, because there is no caching proxy to defend against."""
 
 
 class WebSocket:
-    """One connection.
+    """One WebSocket connection.
 
-    :ivar refused: the answer where the handshake got another than 101.
-
-    :param seconds: how long each message is waited for.
+    :ivar response: the HTTP response to the handshake.
+    :param seconds: the timeout for each message.
     """
 
     def __init__(self, port: int, headers: Mapping[str, str], seconds: float) -> None:
@@ -34,7 +33,7 @@ class WebSocket:
         }
         named = {name: value for name, value in handshake.items() if value}
         self._connection.request("GET", "/ws", headers=named)
-        # The response lets go of a connection that is to close, and so of its socket.
+        # Keep the socket first: getresponse() drops it if the server wants to close.
         self._socket: socket.socket = self._connection.sock
         self.response = self._connection.getresponse()
         self._file = self._socket.makefile("rb")
@@ -45,7 +44,7 @@ class WebSocket:
         self._connection.close()
 
     def say(self, text: str) -> None:
-        """Send a message, in one frame."""
+        """Send a text message in one frame."""
         payload = text.encode()
         if len(payload) < 126:
             length = struct.pack("!B", 0x80 | len(payload))
@@ -53,15 +52,15 @@ class WebSocket:
             length = struct.pack("!BH", 0x80 | 126, len(payload))
         else:
             length = struct.pack("!BQ", 0x80 | 127, len(payload))
-        # A mask of zeros is one, too.
+        # An all-zero mask is valid.
         self.send(bytes([0x80 | TEXT]) + length + bytes(4) + payload)
 
     def send(self, data: bytes) -> None:
-        """Send bytes as they are."""
+        """Send raw bytes."""
         self._socket.sendall(data)
 
     def hear(self) -> dict[str, Any]:
-        """Wait for the next message; of a goodbye its code is told."""
+        """Return the next message, or ``{"closed": code}`` for a close frame."""
         message = b""
         while True:
             first, length = self._read(2)

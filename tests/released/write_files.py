@@ -1,8 +1,7 @@
-"""Have the release run and be shopped in, and keep what it stored and told.
+"""Run release 0.1.0, shop in it, and archive its files and responses.
 
-Run as ``python -m tests.released.write_files``: it writes ``files-0.1.0.tar.xz``. The
-balancers draw each user's shard, so that every run tells another story with the same
-roles.
+``python -m tests.released.write_files`` writes ``files-0.1.0.tar.xz``. The balancers
+assign shards at random, so each run gives the roles to different users.
 """
 
 from __future__ import annotations
@@ -29,7 +28,7 @@ from tests.system.waiting import eventually
 CATALOGUE: Final = Path(__file__).with_name("catalogue.csv")
 
 EXTRA: Final = "chaos = yes\n[timing]\nlog_kept = 20\n"
-"""Logs so short that their beginnings are gone: all but the balancers'."""
+"""Keep logs so short that all groups but the balancers compact them."""
 
 UNFINISHED: Final = """
 import runpy, sys
@@ -47,12 +46,13 @@ Coordinator._take = take
 _, _, *sys.argv = sys.argv
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
-"""Becomes the command behind it, whose checkouts begin and do not end: ``s1`` does not
-reach the inventory, the others do not hear what it has decided."""
+"""A wrapper script that keeps every checkout from finishing. ``s1`` never reaches the
+inventory, and the other shards lose its decision.
+"""
 
 
 def write(folder: Path) -> None:
-    """Write the archive; ``folder`` is for what is needed meanwhile."""
+    """Write the archive, with ``folder`` as scratch space."""
     kept = folder / "kept"
     with turn(), running(folder / "cluster", ports=PORTS, extra=EXTRA) as cluster:
         cluster.environment = {"PYTHONPATH": str(source())}
@@ -63,7 +63,7 @@ def write(folder: Path) -> None:
         shutil.copytree(cluster.folder / "db", kept / "db")
         shutil.copy(cluster.folder / "cartnet.ini", kept)
 
-        # What is to come of its files the release itself knows best.
+        # Reopen the files with the release to get the expected responses.
         cluster.start_all()
         story.look()
         told = without_times(answers(cluster, story.asked), pending)
@@ -81,7 +81,7 @@ def write(folder: Path) -> None:
 
 
 def check_release(cluster: Cluster) -> None:
-    """See that it is the release that will run, not this checkout."""
+    """Assert that the cluster will run the release, not this checkout."""
     code = "import cartnet; print(cartnet.__file__)"
     env = {**os.environ, **cluster.environment}
     command = [sys.executable, "-c", code]
@@ -90,13 +90,13 @@ def check_release(cluster: Cluster) -> None:
 
 
 def tell(story: Story, cluster: Cluster) -> list[str]:
-    """Run the cluster twice, and stop it; return the orders that are pending then."""
+    """Play the story, stop the cluster, and return the ids of the pending orders."""
     cluster.start_all()
     cluster.operator_password()
     imported = cluster.tool("import-catalog", str(CATALOGUE))
     assert imported.returncode == 0, imported
     story.register()
-    # Two are away from now on: the one will need a snapshot, the other some entries.
+    # Two replicas stay down: s1r2 will need a snapshot, and it2 some log entries.
     cluster.do("kill s1r2")
     for shard in story.users:
         story.shop(shard)
@@ -118,7 +118,7 @@ def tell(story: Story, cluster: Cluster) -> list[str]:
 
 
 def lose_file(cluster: Cluster, name: str) -> None:
-    """Lose a replica's file, and wait until the others have admitted a new one."""
+    """Delete a replica's file, and wait until the group has admitted a new one."""
     cluster.do(f"kill {name}")
     for path in cluster.folder.glob(f"db/{name}.db*"):
         path.unlink()
@@ -129,7 +129,7 @@ def lose_file(cluster: Cluster, name: str) -> None:
 
 
 def without_times(told: Any, orders: list[str]) -> Any:
-    """Return answers without the instants at which these orders were placed."""
+    """Return the responses without the ``placed_at`` of the given orders."""
     if isinstance(told, list):
         return [without_times(each, orders) for each in told]
     if not isinstance(told, dict):

@@ -1,4 +1,4 @@
-"""Small replicas to supervise, and a cluster of them as one process sees it."""
+"""Fake replicas, processes and ports for testing supervisors."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from cartnet.supervisor.membership_admin import Seating
 
 
 def topology() -> Topology:
-    """Two balancers, a shard of three, an inventory of one."""
+    """Return a topology of two balancers, a shard of three and an inventory of one."""
 
     def addresses(first: int, count: int) -> tuple[str, ...]:
         return tuple(f"127.0.0.1:{first + at}" for at in range(count))
@@ -45,7 +45,7 @@ def topology() -> Topology:
 
 
 class SmallReplica:
-    """A replica whose life is a list of events."""
+    """A fake replica that records its lifecycle in the world's list of events."""
 
     def __init__(self, world: World, name: str) -> None:
         self.world = world
@@ -121,15 +121,15 @@ class SmallReplica:
 
 
 class World:
-    """What the replicas of a test share.
+    """The state that a test's fake replicas share.
 
     :ivar held: replicas whose claim fails.
-    :ivar leaders: who says that it leads, and in which term.
-    :ivar starting: replicas whose start the test brings about.
-    :ivar ending: replicas whose end the test brings about.
-    :ivar stubborn: replicas that take no office over.
-    :ivar unmakeable: replicas that cannot be made.
-    :ivar draining: replicas with requests in hand, until the test answers them.
+    :ivar leaders: the term of each replica that claims to lead.
+    :ivar starting: Deferreds that the test fires to finish a replica's start.
+    :ivar ending: Deferreds that the test fires to finish a replica's stop or crash.
+    :ivar stubborn: replicas that ignore a leadership transfer.
+    :ivar unmakeable: replicas whose construction fails.
+    :ivar draining: Deferreds that the test fires to finish a replica's requests.
     """
 
     def __init__(self) -> None:
@@ -159,7 +159,7 @@ class World:
 
 
 class Process:
-    """A process of the cluster: its supervisor, and who hears that it is empty."""
+    """A fake process with a real supervisor. ``emptied`` records ``on_empty`` calls."""
 
     def __init__(
         self, world: World, clock: Clock, *names: str, chaos: bool = True
@@ -186,7 +186,7 @@ class Process:
 
 
 class Ports:
-    """Every group's replica ports, answered by the processes that hold them."""
+    """A fake network and group client that routes calls to the fake processes."""
 
     def __init__(self, *processes: Process) -> None:
         self.processes = processes
@@ -251,7 +251,7 @@ class Ports:
     def items(self) -> list[tuple[str, int]]:
         return sorted(self.stock.items())
 
-    # --- As a network ----------------------------------------------------------------
+    # --- The Network interface -------------------------------------------------------
 
     def client(self, address: str) -> IStreamClientEndpoint:
         return Door(self, address)
@@ -262,7 +262,7 @@ class Ports:
 
 @implementer(IStreamClientEndpoint)
 class Door:
-    """Lets in where a replica listens."""
+    """A client endpoint that connects only if a fake replica is listening."""
 
     def __init__(self, ports: Ports, address: str) -> None:
         self._ports = ports
@@ -289,7 +289,7 @@ def cluster_of(
     *,
     chaos: bool = True,
 ) -> Cluster:
-    """The cluster as ``process`` sees it."""
+    """Return the Cluster as seen from ``process``."""
     book, groups = Book(topology()), dict.fromkeys(("lb", "s1", "it"), ports)
     return Cluster(
         clock,

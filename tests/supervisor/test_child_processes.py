@@ -1,4 +1,4 @@
-"""Replicas that are processes of their own: real ones, that do very little."""
+"""Tests for the child process supervisor, with real but trivial children."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ import threading; threading.Event().wait()
 
 
 class ChildProcessesTests(TestCase):
-    """Killing, starting, stopping, ending by themselves."""
+    """Starting, killing and stopping children, and handling unexpected exits."""
 
     timeout = 20
 
@@ -67,7 +67,7 @@ class ChildProcessesTests(TestCase):
         raise AssertionError("it was not refused")
 
     async def test_life(self) -> None:
-        """A child is started, killed by SIGKILL, and started as another process."""
+        """A child can be started, killed, and started again as a new process."""
         await self.children.start_all()
         first = self.children.pid("s1r0")
         self.assertFalse(self.is_dead("s1r0"))
@@ -82,7 +82,7 @@ class ChildProcessesTests(TestCase):
         self.assertFalse(self.is_dead("s1r0"))
 
     async def test_refusals(self) -> None:
-        """What a replica's state forbids, and names of no replica, are refused."""
+        """An operation fails for an unknown replica, or one in the wrong state."""
         await self.children.start("s1r0")
         refused = self.refusal
 
@@ -97,7 +97,7 @@ class ChildProcessesTests(TestCase):
             self.assertEqual((await refused(act("it0")))[0], "not_found")
 
     async def test_log(self) -> None:
-        """A child's log can be read though it is dead; a stranger's cannot."""
+        """A dead child's log can be read, but an unknown replica's cannot."""
         self.assertEqual(
             await self.children.log_lines("s1r0", 5), ["the end of s1r0's log"]
         )
@@ -116,7 +116,7 @@ class ChildProcessesTests(TestCase):
         self.assertIn("s1r0 did not start", message)
 
     async def test_failing_child(self) -> None:
-        """A child that cannot start tells why in its last line."""
+        """The start error of a failing child quotes its last line of output."""
         self.programs["s1r1"] = FAIL
 
         with self.assertRaises(Refused) as raised:
@@ -128,7 +128,7 @@ class ChildProcessesTests(TestCase):
         self.assertTrue(self.is_dead("s1r1"))
 
     async def test_kill_during_the_first_start(self) -> None:
-        """A child that is killed before it has started is no reason to end them all."""
+        """Killing one child during the first start does not fail ``start_all``."""
         starting = Deferred.fromCoroutine(self.children.start_all())
 
         await self.children.kill("s1r1")
@@ -138,7 +138,7 @@ class ChildProcessesTests(TestCase):
         self.assertFalse(self.is_dead("s1r0"))
 
     async def test_stop_during_the_first_start(self) -> None:
-        """Children that are stopped before they have started have not failed."""
+        """Stopping the children during the first start does not fail ``start_all``."""
         starting = Deferred.fromCoroutine(self.children.start_all())
 
         await self.children.stop()
@@ -147,7 +147,7 @@ class ChildProcessesTests(TestCase):
         self.assertTrue(self.is_dead("s1r0") and self.is_dead("s1r1"))
 
     async def test_unexpected_end(self) -> None:
-        """A child that somebody else kills is dead, and the log says so."""
+        """A child that is killed from outside is reported as dead and logged."""
         await self.children.start("s1r0")
         place = self.children._places["s1r0"]
         pid = self.children.pid("s1r0")
@@ -167,7 +167,7 @@ class ChildProcessesTests(TestCase):
         return done
 
     async def test_orderly_stop(self) -> None:
-        """An orderly stop ends every child, and starts no more."""
+        """A graceful stop ends every child and rejects later starts."""
         await self.children.start_all()
 
         await self.children.stop()
@@ -192,7 +192,7 @@ class ChildProcessesTests(TestCase):
 
 
 class Ended(ProcessProtocol):
-    """Fires when a process has reported its start, and when it has ended."""
+    """A process protocol whose Deferreds fire when the child starts and exits."""
 
     def __init__(self) -> None:
         self.started: Deferred[None] = Deferred()
@@ -214,7 +214,7 @@ class LifelineTests(TestCase):
     timeout = 20
 
     async def test_end_of_the_pipe(self) -> None:
-        """When the supervisor's end of the pipe is gone the child stops, as by TERM."""
+        """The child receives SIGTERM when the supervisor's end of the pipe closes."""
         watched = Ended()
         transport = reactor.spawnProcess(
             watched,
@@ -231,10 +231,10 @@ class LifelineTests(TestCase):
 
 
 class CommandTests(SynchronousTestCase):
-    """How a child is started."""
+    """The command line of a child process."""
 
     def test_command(self) -> None:
-        """A child is twistd, in the foreground, with one replica and no admin port."""
+        """A child runs twistd in the foreground, with one replica and no admin port."""
         command = child.command("s1r0", ["--config", "my.ini"])
 
         self.assertEqual(command[0], sys.executable)

@@ -1,4 +1,4 @@
-"""The cluster as one of its processes sees it."""
+"""Tests for inspecting and controlling replicas across processes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 
 class ClusterTests(SynchronousTestCase):
-    """Three processes: this one, a neighbour of three replicas, one of a single."""
+    """Uses three processes: this one, one with three replicas and one with one."""
 
     def setUp(self) -> None:
         self.world = World()
@@ -59,13 +59,13 @@ class ClusterTests(SynchronousTestCase):
         )
 
     def test_own_replicas_are_not_asked_over_the_network(self) -> None:
-        """This process's replicas are known without a call."""
+        """The status of a local replica needs no network call."""
         self.done(self.cluster.statuses())
 
         self.assertEqual({name for name, _ in self.ports.asked} & {"lb0", "lb1"}, set())
 
     def test_unreachable(self) -> None:
-        """A replica that listens and does not answer is unreachable, not dead."""
+        """A replica that listens but does not respond is unreachable, not dead."""
         self.there.hangs = True
         asking = self.doing(self.cluster.statuses())
         self.assertNoResult(asking)
@@ -76,7 +76,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(states, ["alive"] * 2 + ["unreachable"] * 3 + ["alive"])
 
     def test_leader_of_the_higher_term(self) -> None:
-        """Of two leaders of a group the one with the higher term counts."""
+        """If two replicas claim to lead, the one with the higher term is reported."""
         self.assertEqual(self.done(self.cluster.leader("s1")), "s1r0")
         self.world.leaders["s1r1"] = 4
 
@@ -85,7 +85,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(roles, ["-", "leader", "follower"])
 
     def test_no_leader(self) -> None:
-        """A group without a leader has none; a group that is not is an error."""
+        """A leaderless group gives None, and an unknown group gives an error."""
         self.done(self.there.supervisor.kill("s1r0"))
 
         self.assertIsNone(self.done(self.cluster.leader("s1")))
@@ -95,7 +95,7 @@ class ClusterTests(SynchronousTestCase):
         )
 
     def test_kill_and_start_elsewhere(self) -> None:
-        """A replica of another process is killed and started through a neighbour."""
+        """A remote replica is killed and started through another one in its process."""
         self.done(self.cluster.kill("s1r1"))
         self.assertEqual(self.states()["s1r1"], "dead")
         self.assertEqual(
@@ -133,7 +133,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(self.world.events.count("it0 started"), 2)
 
     def test_start_without_a_process(self) -> None:
-        """Where no process could start a replica the error says what to type."""
+        """If no running process hosts a replica, the error gives the command to run."""
         self.ports.processes = (self.here, self.there)
         message = (
             "no process that runs it0 answers; on the host of 127.0.0.1:7105 run:"
@@ -144,14 +144,13 @@ class ClusterTests(SynchronousTestCase):
             self.assertEqual(self.refused(work), ("unavailable", message))
 
     def test_start_of_a_living_one_alone(self) -> None:
-        """A living replica without neighbours cannot be started either."""
+        """Starting a live replica fails even if it is alone in its process."""
         self.assertEqual(
             self.refused(self.cluster.start("it0")), ("conflict", "it0 is alive")
         )
 
     def test_start_of_one_that_waits_for_its_disk(self) -> None:
-        """A replica without neighbours that its disk has stopped is dead, and may be
-        started or restarted before its pause is over."""
+        """A lone replica that waits after a disk error can be started at once."""
         for act in (self.cluster.start, self.cluster.restart):
             replica = self.world.replicas["it0"]
             replica.tries_again = True
@@ -168,7 +167,7 @@ class ClusterTests(SynchronousTestCase):
             self.assertEqual(self.world.events[-1], "it0 started")
 
     def test_logs(self) -> None:
-        """A replica's log comes from its process, if that answers at all."""
+        """A replica's log is read through its process, if that process responds."""
         read = self.cluster.log_lines
         self.assertEqual(self.done(read("lb0", 1)), ["lb0 says 9"])
         self.assertEqual(self.done(read("it0", 2)), ["it0 says 8", "it0 says 9"])
@@ -187,7 +186,7 @@ class ClusterTests(SynchronousTestCase):
         )
 
     def test_hanging_process(self) -> None:
-        """What a process that hangs is asked for ends with an error in time."""
+        """A request to a hung process fails with an error instead of hanging."""
         self.alone.hangs = True
         killing = self.doing(self.cluster.kill("it0"))
         self.clock.advance(STATUS_SECONDS_MAX)
@@ -196,7 +195,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(error.message, "it0 at 127.0.0.1:7105 does not answer")
 
     def test_unknown_names(self) -> None:
-        """Names of no replica are refused before anybody is asked."""
+        """An unknown replica name is rejected before any request is sent."""
         for act in (self.cluster.kill, self.cluster.start, self.cluster.restart):
             self.assertEqual(
                 self.refused(act("s7r7")), ("not_found", "no replica is called s7r7")

@@ -1,4 +1,4 @@
-"""Faults and hand-overs, here and in other processes."""
+"""Tests for fault injection and leadership transfer across processes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 
 class FaultTests(SynchronousTestCase):
-    """Three processes: this one, a neighbour of three replicas, one of a single."""
+    """Uses three processes: this one, one with three replicas and one with one."""
 
     def setUp(self) -> None:
         self.world = World()
@@ -41,7 +41,7 @@ class FaultTests(SynchronousTestCase):
         return str(status.state)
 
     def test_faults(self) -> None:
-        """A replica is paused and isolated wherever it runs, and ended likewise."""
+        """A replica can be paused, resumed, isolated and healed in any process."""
         for name in ("lb1", "s1r1", "it0"):
             for begin, end, state in (
                 ("pause", "resume", "paused"),
@@ -56,7 +56,7 @@ class FaultTests(SynchronousTestCase):
         self.do(self.cluster.inject(fault, name))
 
     def test_refused(self) -> None:
-        """Unknown and dead replicas have no faults, nor do processes that hang."""
+        """Injecting a fault fails for an unknown or dead replica, or a hung process."""
         faults: tuple[Fault, ...] = FAULTS
         self.do(self.cluster.kill("lb1"))
         self.do(self.cluster.kill("s1r1"))
@@ -77,8 +77,7 @@ class FaultTests(SynchronousTestCase):
         self.assertEqual(error.message, "it0 at 127.0.0.1:7105 does not answer")
 
     def test_switched_off(self) -> None:
-        """Faults are for where they are switched on, here and there; what was paused
-        before can go on."""
+        """Fault injection must be enabled in both processes, except for ``resume``."""
         cautious = cluster_of(self.clock, self.here, self.ports, chaos=False)
         works: list[Coroutine[Any, Any, Any]] = [
             cautious.inject(fault, "s1r0") for fault in ("pause", "isolate", "heal")
@@ -100,7 +99,7 @@ class FaultTests(SynchronousTestCase):
         )
 
     def test_heal_all(self) -> None:
-        """All that are isolated are healed, paused ones too; the rest is left alone."""
+        """``heal_all`` heals every isolated replica, and leaves paused ones paused."""
         for name in ("lb0", "s1r1", "it0"):
             self.inject("isolate", name)
         self.inject("pause", "s1r1")
@@ -111,7 +110,7 @@ class FaultTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r1"), "paused")
 
     def test_kill_and_restart(self) -> None:
-        """Replicas with a fault live: they cannot be started, and can be killed."""
+        """A paused or isolated replica is alive: it can be killed but not started."""
         for name in ("lb1", "s1r1"):
             self.inject("pause", name)
             self.inject("isolate", name)
@@ -125,13 +124,13 @@ class FaultTests(SynchronousTestCase):
             self.assertEqual(self.state(name), "dead")
 
     def test_transfer(self) -> None:
-        """The office of a leader, here or elsewhere, goes to whom it is told to."""
+        """Leadership moves to the named replica, in this process or another."""
         for group, name in (("lb", "lb1"), ("s1", "s1r2")):
             self.do(self.cluster.transfer(group, name))
             self.assertEqual(self.do(self.cluster.leader(group)), name)
 
     def test_transfers_that_cannot_be(self) -> None:
-        """Each mistake has its own answer, and changes nothing."""
+        """Each kind of invalid transfer gives its own error."""
         self.inject("pause", "s1r1")
         self.do(self.cluster.kill("s1r2"))
         for (group, name), answer in {
@@ -157,7 +156,7 @@ class FaultTests(SynchronousTestCase):
         )
 
     def test_transfer_that_does_not_happen(self) -> None:
-        """A hand-over that is not taken up is said to have failed, in time."""
+        """A transfer times out if the target does not take over."""
         self.world.stubborn.add("lb1")
         moving = Deferred.fromCoroutine(self.cluster.transfer("lb", "lb1"))
         for _ in range(40):

@@ -1,4 +1,4 @@
-"""Replicas that share a process."""
+"""Tests for the supervisor of replicas that share a process."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.supervisor.replicas import Process, World
 
 
 class InProcessTests(SynchronousTestCase):
-    """Killing, starting, stopping."""
+    """Starting, killing and stopping fake replicas."""
 
     def setUp(self) -> None:
         self.world = World()
@@ -49,7 +49,6 @@ class InProcessTests(SynchronousTestCase):
         return status.state
 
     def test_all_are_claimed_before_any_starts(self) -> None:
-        """Whatever cannot be had is found before any replica takes part."""
         self.done(self.process.start())
 
         self.assertEqual(
@@ -58,7 +57,7 @@ class InProcessTests(SynchronousTestCase):
         )
 
     def test_failed_claim_lets_go(self) -> None:
-        """A replica that cannot be claimed ends the start; those before let go."""
+        """If one claim fails, the replicas that were already claimed are released."""
         self.world.held.add("s1r1")
 
         with self.assertRaisesRegex(RuntimeError, "the file of s1r1 is in use"):
@@ -67,7 +66,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.world.events[-2:], ["s1r0 crashed", "s1r1 crashed"])
 
     def test_failed_making_lets_go(self) -> None:
-        """A replica that cannot even be made ends the start likewise."""
+        """If creating one replica fails, those already claimed are released."""
         self.world.unmakeable.add("s1r1")
 
         with self.assertRaisesRegex(RuntimeError, "s1r1 has no log"):
@@ -76,7 +75,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.world.events, ["s1r0 claimed", "s1r0 crashed"])
 
     def test_kill(self) -> None:
-        """A killed replica is dead at once, and its neighbour lives."""
+        """A killed replica is dead at once, and the other replica stays alive."""
         self.run_all()
 
         self.done(self.supervisor.kill("s1r0"))
@@ -85,7 +84,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual((self.state("s1r0"), self.state("s1r1")), ("dead", "alive"))
 
     def test_kill_of_a_dead_one(self) -> None:
-        """A dead replica cannot be killed again, nor can one that is not here."""
+        """Killing fails for a dead replica and for one in another process."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
 
@@ -96,7 +95,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.refused(self.supervisor.kill("it0"))[0], "not_found")
 
     def test_start_of_a_living_one(self) -> None:
-        """A living replica cannot be started, nor can one that is not here."""
+        """Starting fails for a live replica and for one in another process."""
         self.run_all()
 
         self.assertEqual(
@@ -106,7 +105,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.refused(self.supervisor.restart("x"))[0], "not_found")
 
     def test_kill_during_a_start(self) -> None:
-        """Whoever waits for a start hears that the replica was killed before that."""
+        """A pending start fails if the replica is killed first."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
         self.world.starting["s1r0"] = Deferred()
@@ -118,7 +117,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "dead")
 
     def test_start_waits_for_the_end(self) -> None:
-        """A new incarnation is not made before the old one has let go of its file."""
+        """A new incarnation is not created until the old one has released its file."""
         self.run_all()
         ending = self.world.ending["s1r0"] = Deferred()
         killing = self.supervisor.kill("s1r0")
@@ -134,8 +133,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_start_right_after_a_killed_start(self) -> None:
-        """Who starts a replica anew as soon as a start of it was killed waits for the
-        end of what was killed."""
+        """A start right after a killed start also waits for the old incarnation."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
         self.world.starting["s1r0"] = Deferred()
@@ -156,8 +154,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_start_without_a_log(self) -> None:
-        """A replica that cannot even be made says why, is dead, and is told of where
-        it was the last."""
+        """If the last replica cannot be recreated, the process is told the reason."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
         self.world.unmakeable.add("s1r1")
@@ -170,7 +167,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.process.emptied, ["s1r1 did not start: s1r1 has no log"])
 
     def test_failed_start(self) -> None:
-        """A replica that cannot start says why, is dead, and can be started later."""
+        """A failed start reports its reason, and the replica can be started later."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
         self.world.held.add("s1r0")
@@ -186,7 +183,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_restart(self) -> None:
-        """A restart is a crash and a start, or a start alone."""
+        """A restart crashes the replica if it is alive, and then starts it."""
         self.run_all()
 
         self.done(self.supervisor.restart("s1r0"))
@@ -212,8 +209,7 @@ class InProcessTests(SynchronousTestCase):
         replica.failed.callback(why)
 
     def test_disk_that_may_mend(self) -> None:
-        """A replica that its disk has stopped comes back after pauses that grow; until
-        then it is dead, and says what it waits for."""
+        """After a disk error a replica restarts with backoff, and reports why it waits."""
         self.run_all()
         pause = REOPEN_SECONDS_MIN
         while pause <= REOPEN_SECONDS_MAX:
@@ -239,8 +235,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_disk_that_is_not_waited_for(self) -> None:
-        """Whoever starts a replica that waits for its disk, kills it or stops the
-        process does not wait."""
+        """A start, kill or stop cancels the delayed restart after a disk error."""
         self.run_all()
         self.fail_for_its_disk("s1r0", "database or disk is full")
         with self.assertRaisesRegex(Refused, "s1r0 is dead"):
@@ -260,7 +255,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertNotIn("s1r1 started", self.world.events)
 
     def test_a_late_failure_of_the_dead(self) -> None:
-        """What an earlier incarnation says does not touch the living one."""
+        """A late failure of an old incarnation does not affect the current one."""
         self.run_all()
         old = self.world.replicas["s1r0"]
         self.done(self.supervisor.restart("s1r0"))
@@ -270,8 +265,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_emptied(self) -> None:
-        """A process hears when its last replica is gone, and why that was not asked
-        for."""
+        """``on_empty`` is called when the last replica ends, with any failure reason."""
         self.run_all()
 
         self.done(self.supervisor.kill("s1r0"))
@@ -284,7 +278,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.process.emptied[1:], [None])
 
     def test_stop(self) -> None:
-        """An orderly stop stops the living, waits for the dying, starts no more."""
+        """A stop ends live replicas, waits for killed ones and rejects later starts."""
         self.run_all()
         ending = self.world.ending["s1r0"] = Deferred()
         killing = self.supervisor.kill("s1r0")
@@ -302,8 +296,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.process.emptied, [])
 
     def test_stop_with_the_whole_group(self) -> None:
-        """Where all members of a group stop here nobody is left to be handed over to;
-        where another process has one, it is."""
+        """Leadership is handed over only if another process has a member of the group."""
         process = Process(self.world, self.clock, "lb0", "lb1", "s1r2", "it0")
         self.done(process.start())
         self.world.events.clear()
@@ -321,7 +314,7 @@ class InProcessTests(SynchronousTestCase):
         )
 
     def test_stop_is_bounded(self) -> None:
-        """A replica that does not stop in time is cut off."""
+        """A replica that does not stop in time is crashed."""
         self.run_all()
         self.world.ending["s1r0"] = Deferred()
         stopped = self.supervisor.stop()
@@ -333,7 +326,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(len(self.flushLoggedErrors()), 1)
 
     def test_stop_with_requests_in_hand(self) -> None:
-        """Answers that do not come leave a stop the rest of its time, and no more."""
+        """Time spent waiting for in-flight requests counts towards the stop's deadline."""
         self.run_all()
         self.world.draining["s1r0"] = Deferred()
         self.world.ending["s1r0"] = Deferred()
@@ -347,11 +340,11 @@ class InProcessTests(SynchronousTestCase):
 
         self.done(stopped)
         self.assertIn("s1r0 crashed", self.world.events)
-        gc.collect()  # A Deferred's unheard failure is logged when it goes.
+        gc.collect()  # An unhandled Deferred failure is logged on collection.
         self.assertEqual(len(self.flushLoggedErrors()), 1)
 
     def test_call_through_another_port(self) -> None:
-        """What another replica's port is asked for has happened at the reply."""
+        """A command sent through another replica's port completes before the reply."""
         self.run_all()
 
         self.done(self.supervisor.call("kill", "s1r0", via="s1r1"))
@@ -362,7 +355,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.done(self.supervisor.call("status", "s1r0")).term, 3)
 
     def test_call_through_its_own_port(self) -> None:
-        """A kill through the victim's own port waits until the reply has left."""
+        """A kill through the replica's own port waits until the reply has been sent."""
         self.run_all()
 
         self.done(self.supervisor.call("kill", "s1r0", via="s1r0"))
@@ -377,7 +370,7 @@ class InProcessTests(SynchronousTestCase):
         )
 
     def test_call_twice_through_its_own_port(self) -> None:
-        """Two kills on their way at once are one."""
+        """Two pending kills of the same replica crash it only once."""
         self.run_all()
 
         self.done(self.supervisor.call("kill", "s1r0", via="s1r0"))
@@ -387,7 +380,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.world.events, ["s1r0 crashed"])
 
     def test_bad_calls(self) -> None:
-        """Other commands, and replicas of other processes, are refused."""
+        """Unknown commands and replicas of other processes are rejected."""
         self.run_all()
 
         self.assertEqual(

@@ -15,7 +15,7 @@ from tests.replication.cluster.test_membership_view import configured, seats
 
 
 class Leader:
-    """Of a shard at ``a:1`` and ``b:1``; it does whatever it is asked."""
+    """A fake leader of a shard at ``a:1`` and ``b:1`` that accepts every change."""
 
     def __init__(self) -> None:
         self.places = {0: "a:1", 1: "b:1"}
@@ -43,7 +43,7 @@ class SeatingTests(SynchronousTestCase):
         return Seating(plan, Book(configuration.topology), {"s1": self.leader})
 
     def test_repeated(self) -> None:
-        """An address that was added keeps its name."""
+        """Adding the same address again returns the same replica name."""
         seating = self.seating()
         for already in (False, True):
             added = self.successResultOf(seating.add("s1", "c:1"))
@@ -56,7 +56,7 @@ class SeatingTests(SynchronousTestCase):
         self.assertEqual(added, Changed("s1r2", "shard:s1", "- b:1 a:1"))
 
     def test_refusals(self) -> None:
-        """Each says why, and nothing has changed."""
+        """An invalid change is rejected with a reason, and never reaches the log."""
         ports = self.seating(
             console_listen="tcp:80", admin_listen="tcp:23:interface=127.0.0.1"
         )
@@ -80,7 +80,7 @@ class SeatingTests(SynchronousTestCase):
         self.assertIn("upgrade", str(failure.value))
 
     def test_other_members(self) -> None:
-        """A line that differs from the log at the start is warned of, once."""
+        """A configuration that differs from the log at startup gives one warning."""
         for line, warning in (
             ("- b:1 c:1 d:1", "add-replica s1 d:1"),
             ("a:1 b:1 c:1", "s1r0, which was removed"),

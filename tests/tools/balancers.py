@@ -1,4 +1,4 @@
-"""A balancer that says what a test wants, on a real socket in a thread."""
+"""A scripted fake balancer that serves a real socket from a thread."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ Says = Callable[[dict[str, Any]], dict[str, Any] | None]
 
 
 class Balancer:
-    """Answers each request with what ``says`` gives; None closes the connection.
+    """Answers each request with the result of ``respond``, or disconnects on None.
 
-    :ivar requests: all that it was asked, connection after connection.
+    :ivar requests: every request received, across all connections.
     """
 
     def __init__(self, says: Says) -> None:
@@ -62,12 +62,11 @@ def error(code: str, **details: Any) -> dict[str, Any]:
 
 
 class Shop:
-    """What a working balancer says, and what it has taken.
+    """A ``respond`` function that behaves like a working shop.
 
-    :ivar before: answers to give instead, one after the other, to what changes items.
-    :ivar staged: the parts of each catalogue that is to count as a whole.
-
-    :param older: whether the inventory takes items one by one alone.
+    :ivar before: canned responses, which are returned first for item writes.
+    :ivar staged: the uploaded parts of each import, by batch.
+    :param older: act as an old inventory that accepts only single items.
     """
 
     def __init__(self, *before: dict[str, Any] | None, older: bool = False) -> None:
@@ -105,7 +104,7 @@ class Shop:
 
     @property
     def listed(self) -> list[dict[str, Any]]:
-        """All items, as answers have them."""
+        """All items, in the format of a response."""
         return [
             {name: each for name, each in item.items() if name != "item"} | {"id": id_}
             for id_, item in self.items.items()

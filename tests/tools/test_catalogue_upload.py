@@ -1,4 +1,4 @@
-"""A catalogue on its way into the inventory."""
+"""Tests for uploading a catalogue to the inventory."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from cartnet.tools.operator_client import PAUSE_SECONDS, Asking
 from tests.tools.balancers import Balancer, Shop, error
 
 ANSWER_SECONDS_MAX = 30.0
-"""A test that waits for longer has failed."""
+"""The timeout for each response, long enough to be reached only on failure."""
 
 APPLES = "id,name,price,stock\nA,Apples,1.00,5\n"
 
@@ -32,12 +32,12 @@ def table(count: int) -> str:
 
 
 def planned(text: str) -> Callable[[Iterable[DescribedItem], object], Plan]:
-    """Hold a file against whatever the shop has."""
+    """Return a function that plans the import of ``text`` against the shop's items."""
     return lambda known, _: plan(read(text.encode(), Wishes(), 2), known, None, 2)
 
 
 class ImportingTests(SynchronousTestCase):
-    """Over real sockets."""
+    """Runs imports against a fake balancer, over real sockets."""
 
     def setUp(self) -> None:
         self.paused: list[float] = []
@@ -72,10 +72,10 @@ class ImportingTests(SynchronousTestCase):
 
 
 class WholeTests(ImportingTests):
-    """All of it counts at once."""
+    """Atomic imports."""
 
     def test_parts(self) -> None:
-        """All parts are there before they count, and the rest may go."""
+        """All parts are staged before the import, and ``replace`` removes other items."""
         shop = Shop()
         count = STAGED_ITEMS_MAX + 3
         self.bring(shop, APPLES)
@@ -94,15 +94,14 @@ class WholeTests(ImportingTests):
         )
 
     def test_check(self) -> None:
-        """Who only looks changes nothing."""
+        """A dry run changes nothing."""
         shop = Shop()
         outcome = self.bring(shop, check=True)
         assert outcome is not None
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
     def test_lost_connection(self) -> None:
-        """What a lost connection leaves unknown is asked for again, and no part of it
-        is sent twice."""
+        """After a lost connection, only the unacknowledged request is retried."""
         shop = Shop({"ok": {"batch": "0f", "part": 0}}, None)
         shop.staged = {"0f": {0: []}}
 
@@ -113,7 +112,7 @@ class WholeTests(ImportingTests):
         self.assertEqual(self.paused, [PAUSE_SECONDS])
 
     def test_dead_balancer(self) -> None:
-        """Where one balancer is dead the next one is asked."""
+        """If one balancer is down, the next one is tried."""
         with Balancer(Shop()) as dead:
             pass
         shop = Shop()
@@ -121,26 +120,26 @@ class WholeTests(ImportingTests):
         self.assertEqual(list(shop.items), ["A"])
 
     def test_told_to_wait(self) -> None:
-        """A refusal that says when to come again is obeyed, and costs no patience."""
+        """``retry_after`` is obeyed, and that wait does not count towards the timeout."""
         wait = 2 * int(IMPORT_PATIENCE_SECONDS)
         self.bring(Shop(error("unavailable"), error("rate_limited", retry_after=wait)))
 
         self.assertEqual(self.paused, [PAUSE_SECONDS, float(wait), PAUSE_SECONDS])
 
     def test_refused(self) -> None:
-        """What the inventory refuses has changed nothing."""
+        """If the inventory rejects the import, the error says that nothing changed."""
         refusal = "^it is too_large; nothing was imported$"
         with self.assertRaisesRegex(ToolError, refusal):
             self.bring(Shop(error("too_large")))
 
     def test_wrong_password(self) -> None:
-        """A wrong password is not tried twice."""
+        """A wrong password is not retried."""
         with self.assertRaisesRegex(ToolError, "the operator's password is refused"):
             self.bring(Shop(), password="wrong")
         self.assertEqual(self.paused, [])
 
     def test_gives_up(self) -> None:
-        """Without any progress it ends, and says what is known of the catalogue."""
+        """Without progress the import times out, and says whether it may have applied."""
         staged = {"ok": {"batch": "0f", "part": 0}}
         for before, outcome in (
             ((), "nothing was imported"),
@@ -153,13 +152,12 @@ class WholeTests(ImportingTests):
             self.assertEqual(sum(self.paused), IMPORT_PATIENCE_SECONDS)
 
     def test_no_balancer(self) -> None:
-        """What answers in another language is not taken for a balancer."""
+        """A server that uses another protocol is reported as not being a balancer."""
         with self.assertRaisesRegex(ToolError, "what answered is no balancer"):
             self.bring(lambda request: {"error": "what?"})
 
     def test_first_catalogue(self) -> None:
-        """The demo's items are there only until a catalogue is, and no item of a shop's
-        own goes without being asked for."""
+        """The first import replaces the demo items, but never a shop's own items."""
         demo = {"A": ("Item A", 100), "B": ("Item B", 250), "C": ("Item C", 999)}
         for text, left in (
             (APPLES.replace("A,", "K,"), ["K"]),
@@ -175,10 +173,10 @@ class WholeTests(ImportingTests):
 
 
 class OlderInventoryTests(ImportingTests):
-    """One that is not upgraded yet takes items one by one."""
+    """An inventory that is not yet upgraded receives the items one by one."""
 
     def test_all_items_in_windows(self) -> None:
-        """Every item is put once, under a key of its own, some at a time."""
+        """Items are sent in batches, each once and with its own idempotency key."""
         shop = Shop(older=True)
         count = IMPORT_WINDOW_ITEMS + 3
 
@@ -189,13 +187,13 @@ class OlderInventoryTests(ImportingTests):
         self.assertEqual(self.progress[-1], f"{count} of {count} items were imported")
 
     def test_lost_connection(self) -> None:
-        """What a lost connection leaves unknown is sent again under the same key."""
+        """After a lost connection, an item is resent with the same idempotency key."""
         self.bring(Shop(None, older=True))
         puts = [each for each in self.balancer.requests if each["call"] == "put_item"]
         self.assertEqual([put["key"] for put in puts], 2 * ["import-0f-0"])
 
     def test_many_refusals(self) -> None:
-        """However many items are put off at once, it waits once."""
+        """Several rate-limited items in one batch cause only one wait."""
         late = [error("rate_limited", retry_after=7)] * 5
         shop = Shop(older=True)
         self.bring(shop)
@@ -204,8 +202,7 @@ class OlderInventoryTests(ImportingTests):
         self.assertEqual(self.paused, [7.0, PAUSE_SECONDS])
 
     def test_stock_that_is_left_alone(self) -> None:
-        """Without a stock a known item keeps its own, and a new one has none. What such
-        an inventory does not know is left out."""
+        """A missing stock keeps an item's old one or means 0. New fields are dropped."""
         shop = Shop(older=True)
         self.bring(shop)
 
@@ -216,8 +213,7 @@ class OlderInventoryTests(ImportingTests):
         self.assertEqual(shop.items, {"A": dear, "B": birds})
 
     def test_unknown_call(self) -> None:
-        """Release 0.1.0 does not know how to leave a stock alone: that is said before
-        anything has changed."""
+        """A partial update, which release 0.1.0 lacks, fails before anything changes."""
         shop = Shop(error("bad_request"), older=True)
         shop.items["A"] = {"name": "Apples", "price": 1, "stock": 5}
         said = "item A: .* still being upgraded: .*; 0 of 10 items were imported"
@@ -225,13 +221,13 @@ class OlderInventoryTests(ImportingTests):
             self.bring(shop, table(9) + "A,,2.00,\n")
 
     def test_hidden_items(self) -> None:
-        """Such an inventory would put hidden items on sale, so it gets nothing."""
+        """Hidden items fail the import, because an old inventory would sell them."""
         shop = Shop(older=True)
         with self.assertRaisesRegex(ToolError, "hidden items; nothing was imported"):
             self.bring(shop, "id,name,price,hidden\nA,Apples,1.00,yes\n")
         self.assertEqual(shop.items, {})
 
     def test_replace(self) -> None:
-        """Nothing is removed one by one."""
+        """``--replace`` is rejected, because an old inventory cannot do it atomically."""
         with self.assertRaisesRegex(ToolError, "--replace .*; nothing was imported"):
             self.bring(Shop(older=True), replace=True)

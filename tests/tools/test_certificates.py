@@ -1,4 +1,4 @@
-"""``cartnet certs`` signs with the right authority, as ``openssl verify`` sees it."""
+"""Tests that ``cartnet certs`` signs with the right authority."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.replication.rpc.tls.authorities import openssl, root, trust
 
 
 def test_two_authorities(tmp_path: Path) -> None:
-    """Of several authorities in the file, the one that has its key there signs."""
+    """If the file has two authorities, the one that matches the key signs."""
     make(tmp_path, "shop", [], 1)
     file, own = tmp_path / "authority.pem", tmp_path / "own.pem"
     own.write_bytes(file.read_bytes())
@@ -26,7 +26,7 @@ def test_two_authorities(tmp_path: Path) -> None:
 
 
 def test_key_of_another_authority(tmp_path: Path) -> None:
-    """No certificate is made that nobody would accept."""
+    """No certificate is created if the key does not match the authority."""
     make(tmp_path, "shop", [], 1)
     trust(tmp_path / "authority.pem", root(tmp_path / "other"))
 
@@ -36,7 +36,7 @@ def test_key_of_another_authority(tmp_path: Path) -> None:
 
 
 def test_expired_authority(tmp_path: Path) -> None:
-    """Renewing certificates does not help once the authority has expired."""
+    """No certificate is created once the authority has expired."""
     expired = root(tmp_path / "old", days=-1)
     trust(tmp_path / "authority.pem", expired)
     (tmp_path / "authority-key.pem").write_bytes(expired.key.read_bytes())

@@ -1,4 +1,4 @@
-"""What a replica's file holds, told without disturbing it."""
+"""Tests for ``cartnet databases``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SESSION = "0123456789abcdef" * 4
 
 
 class DatabasesTests(SynchronousTestCase):
-    """One file among those of a cluster."""
+    """Uses a data folder in which only one replica has a file."""
 
     def setUp(self) -> None:
         self.data = Path(self.mktemp())
@@ -45,7 +45,7 @@ class DatabasesTests(SynchronousTestCase):
         return [line for line in lines if line.startswith("  ")]
 
     def test_tables(self) -> None:
-        """Every table with its row count and its first rows."""
+        """Every table is listed with its row count and its first rows."""
         connection = self.open()
         for at in range(5):
             connection.execute("INSERT INTO users VALUES (?, NULL)", (f"user{at}",))
@@ -65,7 +65,7 @@ class DatabasesTests(SynchronousTestCase):
         self.assertIn(f"{self.data / 'lb0.db'}  no file", self.lines())
 
     def test_hashes_are_never_whole(self) -> None:
-        """Password and session hashes are cut, in columns as in log entries."""
+        """Password and session hashes are truncated, in columns and in log entries."""
         connection = self.open()
         connection.execute("INSERT INTO users VALUES ('u', ?)", (HASH,))
         entry = f'[1,{{"hash":"{HASH}","session":"{SESSION}"}}]'.encode()
@@ -92,8 +92,7 @@ class DatabasesTests(SynchronousTestCase):
         self.assertLess(max(map(len, lines)), 80)
 
     def test_writer_goes_on(self) -> None:
-        """A replica that is writing is not held up, and what it has not committed is
-        not shown."""
+        """A writing replica is not blocked, and its uncommitted rows are not shown."""
         connection = self.open()
         connection.execute("BEGIN IMMEDIATE")
         connection.execute("INSERT INTO users VALUES ('u', NULL)")
@@ -104,7 +103,7 @@ class DatabasesTests(SynchronousTestCase):
         self.assertIn("  users  1 row", self.lines())
 
     def test_resting_file(self) -> None:
-        """Nothing is left beside the file of a replica that does not run."""
+        """Reading a stopped replica's file creates no other files."""
         self.open().close()
 
         self.assertIn("  users  0 rows", self.lines())
@@ -112,7 +111,7 @@ class DatabasesTests(SynchronousTestCase):
         self.assertEqual([path.name for path in self.data.iterdir()], ["s1r0.db"])
 
     def test_no_database(self) -> None:
-        """What is no database is said of that file alone."""
+        """An invalid file is reported as unreadable, and having no files is an error."""
         self.path.write_bytes(b"not a database" * 100)
         self.assertIn("cannot be read", self.of_the_file(self.lines())[0])
 

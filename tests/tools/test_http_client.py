@@ -1,4 +1,4 @@
-"""A tool at a console's HTTP API: what is no answer is an error, in bounded time."""
+"""Tests for the HTTP client, including invalid and slow responses."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ HEAD = b"HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n
 
 
 class _Console(Protocol):
-    """Answers the first bytes of any request with the same, and stays.
+    """Answers any data with the same fixed bytes, and keeps the connection open.
 
-    :ivar gone: fires when the connection has ended.
+    :ivar gone: fires when the connection has closed.
     """
 
     def __init__(self, answer: bytes) -> None:
@@ -66,7 +66,7 @@ class _Consoles(Factory):
 
 
 class WebTests(TestCase):
-    """One request."""
+    """Single requests to a fake console."""
 
     def web(self, answer: bytes, seconds_max: float = 30, scheme: str = "http") -> Web:
         network: Any = reactor
@@ -85,7 +85,7 @@ class WebTests(TestCase):
         return await self.web(answer, seconds_max, scheme).ask("GET", "/inventory")
 
     async def test_answers(self) -> None:
-        """An answer is its JSON; a refusal is that refusal."""
+        """A success returns its JSON, and an error response raises that error."""
         self.assertEqual(await self.ask(HEAD % (b"200 OK", 2) + b"{}"), {})
         refusal = b'{"error":{"code":"conflict","message":"no","details":{}}}'
         with self.assertRaises(Refused) as caught:
@@ -93,8 +93,9 @@ class WebTests(TestCase):
         self.assertEqual(caught.exception.code, "conflict")
 
     def test_addresses(self) -> None:
-        """Of an address, that of the console is taken; what is none is one line, which
-        repeats no password."""
+        """A URL is reduced to its origin. An invalid one fails without echoing
+        passwords.
+        """
         for url in ("http://127.0.0.1:8080", "https://shop.example"):
             for rest in ("", "/", "/operator/?a=b%zz#c"):
                 self.assertEqual(Web(reactor, url + rest, 30).url, url)
@@ -119,7 +120,7 @@ class WebTests(TestCase):
             self.assertNotIn("secret", str(raised.exception))
 
     async def test_no_console(self) -> None:
-        """What no console says is a failure of the connection."""
+        """A response that cannot come from a console counts as a connection error."""
         for answer in (
             b"SSH-2.0-server\r\n",
             HEAD % (b"200 OK", 4) + b"<p/>",
@@ -130,30 +131,30 @@ class WebTests(TestCase):
             self.assertIn("what answered ", str(caught.exception))
 
     async def test_no_session(self) -> None:
-        """Who knows nothing of sessions is no console."""
+        """A login response without a session counts as a connection error."""
         for answer in (b"{}", b"[]", b"null"):
             web = self.web(HEAD % (b"200 OK", len(answer)) + answer)
             with self.assertRaisesRegex(OSError, "what answered is no console"):
                 await web.log_in("correct horse")
 
     async def test_no_tls(self) -> None:
-        """A plain port that was asked over TLS is told in words."""
+        """Using https on a plain HTTP port gives a readable error."""
         with self.assertRaises(OSError) as caught:
             await self.ask(HEAD % (b"400 Bad Request", 0), scheme="https")
         self.assertIn("it does not speak TLS", str(caught.exception))
 
     async def test_too_slow(self) -> None:
-        """Neither the head nor the rest of an answer is waited for without an end."""
+        """Waiting for the headers or for the body times out."""
         for answer in (b"", HEAD % (b"200 OK", 99) + b'{"items":'):
             with self.assertRaises(OSError):
                 await self.ask(answer, seconds_max=0.2)
 
 
 class _Inventory(Resource):
-    """Lets anybody in, and takes parts until it is to go away in the middle of one.
+    """A fake console that accepts any login, and can go down during an import.
 
-    :ivar parts: that it has taken, in the order in which they came.
-    :ivar goes_at: how many it has when it goes away.
+    :ivar parts: the numbers of the parts received, in order.
+    :ivar goes_at: the number of parts after which it goes down.
     """
 
     isLeaf = True  # noqa: N815 (Twisted's name)
@@ -178,7 +179,7 @@ class _Inventory(Resource):
         if request.path == b"/api/v1/session":
             return b'{"session":"s"}'
         if request.path == b"/api/v1/items":
-            # The second page of two is asked for by the last item of the first.
+            # There are two pages. The second is requested with the first one's cursor.
             after = request.args.get(b"after")
             return b'{"items":[],"next":%s}' % (b"null" if after else b'"CH 1042/b"')
         if request.path == b"/api/v1/imports/0f/parts":
@@ -195,7 +196,7 @@ class _Inventory(Resource):
 
 
 class ImportTests(TestCase):
-    """A catalogue through a console."""
+    """Importing a catalogue through a console."""
 
     timeout = 60
 
@@ -222,7 +223,7 @@ class ImportTests(TestCase):
             blockingCallFromThread(cast("Any", reactor), self.inventory.listen)
 
     async def test_nobody_listens(self) -> None:
-        """Where nobody listens it ends after a while, and says who does not."""
+        """If the console is down, the import times out with an error that names it."""
         with socket.create_server(("127.0.0.1", 0)) as server:
             url = f"http://127.0.0.1:{server.getsockname()[1]}"
         run = self.importing(url, APPLES)
@@ -235,8 +236,7 @@ class ImportTests(TestCase):
         self.assertEqual(sum(self.paused), IMPORT_PATIENCE_SECONDS)
 
     async def test_comes_back(self) -> None:
-        """A console that goes away midway and comes back gets the rest, and what it
-        had taken without saying so once more."""
+        """If the console restarts during an import, the unconfirmed parts are resent."""
         self.inventory.goes_at = 2
         url = f"http://127.0.0.1:{self.inventory.number}"
         run = self.importing(url, table(2 * STAGED_ITEMS_MAX + 1))

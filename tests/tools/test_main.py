@@ -1,4 +1,4 @@
-"""The command line of ``cartnet``."""
+"""Tests for the command line of ``cartnet``."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ replicas = 127.0.0.1:7105
 
 
 class MainTests(SynchronousTestCase):
-    """Statuses, and what goes where."""
+    """Exit statuses, standard output and standard error."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -56,7 +56,7 @@ class MainTests(SynchronousTestCase):
         return raised.exception.code, out.getvalue()
 
     def test_version_and_help(self) -> None:
-        """--version and --help are answered, and nothing else is asked for them."""
+        """--version and --help work without a configuration."""
         self.assertEqual(
             self.leaves("--version"), (0, f"cartnet {cartnet.__version__}\n")
         )
@@ -66,17 +66,16 @@ class MainTests(SynchronousTestCase):
             self.assertIn(tool, text)
 
     def test_misuse(self) -> None:
-        """A tool that is none, and bad options, end with status 2."""
+        """An unknown subcommand or an invalid option exits with status 2."""
         self.assertEqual(self.leaves("paint")[0], 2)
         self.assertEqual(self.leaves()[0], 2)
         self.assertEqual(self.leaves("databases", "--rows", "-1")[0], 2)
 
     def test_check_live(self) -> None:
-        """What is for a live check alone is refused without --live, and what is out of
-        bounds with it, too."""
+        """Options of a live check need --live, and must be within their limits."""
         for option in (
             ("--seconds", "5"),
-            ("--seed", "1795384920"),  # A time in seconds, as storms have it.
+            ("--seed", "1795384920"),  # A Unix time, as the storm tests use.
             ("--report", "r.html"),
             ("--chaos",),
             ("--password-file", "p"),
@@ -93,7 +92,7 @@ class MainTests(SynchronousTestCase):
         self.assertIn("how many accounts, 1 to 10 [default: 3]", text)
 
     def test_check_live_one_file(self) -> None:
-        """A report is not written over the history, by whichever name it is called."""
+        """--report and --history cannot be the same file, even through a symlink."""
         kept = self.folder / "kept"
         kept.write_text("as it was")
         (self.folder / "other").symlink_to("kept")
@@ -106,7 +105,7 @@ class MainTests(SynchronousTestCase):
         self.assertEqual(kept.read_text(), "as it was")
 
     def test_audit(self) -> None:
-        """Also what fails has a line; where there can be none, that is said."""
+        """Failed commands are audited too, and an unwritable audit log gives a warning."""
         file, log = str(self.folder / "shop.backup"), self.folder / "logs" / "audit.log"
         self.run_tool("backup", "--data", str(self.folder), file)
         self.run_tool("restore", file)
@@ -123,7 +122,7 @@ class MainTests(SynchronousTestCase):
         )
 
     def test_no_password(self) -> None:
-        """Where no cluster has ever started, it is said when there is a password."""
+        """If the password file was never created, the error explains how to get one."""
         status, out, err = self.run_tool("check", "--live")
         self.assertEqual((status, out), (2, ""))
         self.assertEqual(err.count("\n"), 1)
@@ -133,7 +132,7 @@ class MainTests(SynchronousTestCase):
         self.assertNotIn("reset-operator-password", err)
 
     def test_bad_configuration(self) -> None:
-        """A configuration that cannot be used is one line on standard error."""
+        """An invalid configuration gives one line on standard error."""
         self.ini.write_text("[cluster]\ncolour = red\n", "utf-8")
 
         status, out, err = self.run_tool("config")
@@ -143,8 +142,7 @@ class MainTests(SynchronousTestCase):
         self.assertIn("colour", err)
 
     def test_check_of_a_bad_configuration(self) -> None:
-        """A check that does not even know what to look at has found nothing wrong:
-        its status is that of one that could not look."""
+        """``check`` exits with 2, not 1, if the configuration is invalid or missing."""
         for live in ((), ("--live",)):
             self.ini.write_text("[cluster]\ncolour = red\n", "utf-8")
             status, out, err = self.run_tool("check", *live)
@@ -156,7 +154,7 @@ class MainTests(SynchronousTestCase):
             self.assertIn(str(self.ini), err)
 
     def test_config(self) -> None:
-        """The configuration in force names its source and has the defaults."""
+        """``config`` prints the configuration's source, and includes default values."""
         status, out, _ = self.run_tool("config")
 
         self.assertEqual(status, 0)
@@ -164,14 +162,14 @@ class MainTests(SynchronousTestCase):
         self.assertIn("election_timeout = 0.6", out)
 
     def test_databases(self) -> None:
-        """Without a database there is an error, and --data looks elsewhere."""
+        """``databases`` fails if the --data folder has no files, and names that folder."""
         status, _, err = self.run_tool("databases", "--data", "/nonexistent")
 
         self.assertEqual(status, 1)
         self.assertIn("/nonexistent", err)
 
     def test_ctl(self) -> None:
-        """ctl without a command, or without an admin port, is an error."""
+        """``ctl`` fails without a command or without an admin port."""
         for words in ((), ("",), (" ", "")):
             status, out, err = self.run_tool("ctl", *words)
             self.assertEqual((status, out), (1, ""))
@@ -181,7 +179,7 @@ class MainTests(SynchronousTestCase):
         self.assertIn("has no admin port", err)
 
     def test_files_that_cannot_be_looked_at(self) -> None:
-        """Who may not look into the data folder is told so in one line."""
+        """An unreadable data folder gives a one-line error."""
         data = self.folder / ("x" * 300)
         for tool, expected in (("databases", 1), ("check", 2)):
             status, out, err = self.run_tool(tool, "--data", str(data))
@@ -189,12 +187,12 @@ class MainTests(SynchronousTestCase):
             self.assertRegex(err, r"\Acartnet: .*lb0.db cannot be looked at: .*\n\Z")
 
     def write(self, name: str, text: str) -> str:
-        """Write a file; return where it is."""
+        """Write a file and return its path."""
         (self.folder / name).write_text(text, "utf-8")
         return str(self.folder / name)
 
     def test_import(self) -> None:
-        """An import finds the password by itself, and says what it made of a file."""
+        """An import finds the operator's password and reports how it read the file."""
         self.write("operator-password", "correct horse\n")
         apples = self.write("items.csv", "id,name,price,stock\nA,Apples,100,5\n")
         titles = "Nr;Titel;Preis;Farbe\nTotal;;5;\nB;Bi\u00f6rds;8,59;rot\n"
@@ -238,7 +236,7 @@ class MainTests(SynchronousTestCase):
         self.assertEqual(list(shop.items), ["B"])
 
     def test_export(self) -> None:
-        """What comes out goes in again."""
+        """An exported catalogue can be imported again without loss."""
         self.write("operator-password", "correct horse\n")
         columns = "id,name,price,stock,category,hidden\n"
         apples = self.write("items.csv", f"{columns}007,=Apples,1.00,5,Fruit,yes\n")
@@ -260,7 +258,7 @@ class MainTests(SynchronousTestCase):
             self.assertIn("Is a directory", err)
 
     def test_import_without_password(self) -> None:
-        """Where there is no password the error says where one was looked for."""
+        """If the password file is missing, the error gives its path."""
         catalogue = self.write("items.csv", "id,name,price,stock\nA,Apples,100,5\n")
 
         status, _, err = self.run_tool("import-catalog", catalogue)
@@ -274,8 +272,7 @@ class MainTests(SynchronousTestCase):
         self.assertIn("absent: No such file", err)
 
     def test_import_of_a_wrong_file(self) -> None:
-        """A wrong file is refused before anything is connected to: each wrong cell is
-        named, as it is written."""
+        """An invalid file is rejected before connecting, and each bad cell is quoted."""
         rows = "A,Apples,cheap,5\nB,\x1b[31m,1,1\n" + "C,C,C,C\n" * 30
         for text, options, said in (
             (

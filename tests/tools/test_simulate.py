@@ -1,4 +1,4 @@
-"""``cartnet simulate``: what it prints, and how it ends."""
+"""Tests for the output and exit status of ``cartnet simulate``."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.system.waiting import eventually
 
 
 class SimulateTests(SynchronousTestCase):
-    """The command, with runs that are as short as can be."""
+    """Runs the command with very short simulations."""
 
     def run_tool(self, *arguments: str) -> tuple[int, str, str]:
         out, err = io.StringIO(), io.StringIO()
@@ -31,7 +31,7 @@ class SimulateTests(SynchronousTestCase):
         return status, out.getvalue(), err.getvalue()
 
     def test_one_seed(self) -> None:
-        """The seed comes first, then its options, a summary, and the digest last."""
+        """The output has the seed, its options, a summary and finally the digest."""
         status, out, err = self.run_tool("--seed", "5", "--minutes", "0.02")
 
         lines = out.splitlines()
@@ -43,13 +43,13 @@ class SimulateTests(SynchronousTestCase):
             self.assertRegex(out, rf"(?m)^ +[0-9]+ {check}")
 
     def test_any_seed(self) -> None:
-        """A seed may be as large as the option says."""
+        """The largest documented seed is accepted, and the next one is not."""
         self.assertEqual(whole(0, 2**53 - 1)("99999999999"), 99_999_999_999)
         self.assertEqual(whole(0, 2**53 - 1)(str(2**53 - 1)), 2**53 - 1)
         self.assertRaises(ArgumentTypeError, whole(0, 2**53 - 1), str(2**53))
 
     def test_many_seeds(self) -> None:
-        """Several seeds are one summary and one digest, whatever the order they end."""
+        """A range of seeds gives one combined summary."""
         status, out, _ = self.run_tool("--seeds", "5..6", "--minutes", "0.02")
 
         self.assertEqual(status, 0)
@@ -57,14 +57,14 @@ class SimulateTests(SynchronousTestCase):
         self.assertIn("2 seeds, ", out)
 
     def test_trace(self) -> None:
-        """A trace is a line for each event, with its time."""
+        """A trace prints one timestamped line per event."""
         _, out, _ = self.run_tool("--seed", "5", "--minutes", "0.02", "--trace")
 
         self.assertRegex(out, r"(?m)^[0-9]+\.[0-9]{3} it[0-9] term=[0-9]+ leads$")
         self.assertRegex(out, r"(?m)^[0-9.]+ - all is healed$")
 
     def test_failure(self) -> None:
-        """A seed that failed is named, with what it found and how to see it again."""
+        """A failed seed is printed with its failure and the command that replays it."""
         outcomes = [
             Outcome(seed, status, told, "0" * 64, 61.0, Tally())
             for seed, status, told in ((5, 0, ""), (6, 129, "S1 durable: it is gone"))
@@ -82,7 +82,7 @@ class SimulateTests(SynchronousTestCase):
         self.assertIn("--upgrade-from 'a folder' --trace", out.getvalue())
 
     def test_killed(self) -> None:
-        """A search that is killed leaves no process behind."""
+        """Killing the command leaves no worker processes behind."""
         seeds = ("--seeds", "1..1000", "--jobs", "2")
         command = [sys.executable, "-m", "cartnet", "simulate", *seeds]
         search = subprocess.Popen(command, stdout=subprocess.DEVNULL)
@@ -97,8 +97,7 @@ class SimulateTests(SynchronousTestCase):
         eventually(lambda: not any(map(_runs, children)), "they have ended")
 
     def test_interrupted(self) -> None:
-        """Ctrl-C, which a terminal sends to all processes, ends a search at once, and
-        what has been found by then is summed up."""
+        """Ctrl-C stops a range of seeds at once, and prints a summary so far."""
         seeds = ("--seeds", "1..1000", "--jobs", "2")
         command = [sys.executable, "-m", "cartnet", "simulate", *seeds]
         with subprocess.Popen(
@@ -113,7 +112,7 @@ class SimulateTests(SynchronousTestCase):
         self.assertRegex(out, f"(?m)^({through}|interrupted before the first seed)")
 
     def test_nobody_reads(self) -> None:
-        """A trace whose reader has gone ends without a word of that."""
+        """A trace exits silently when its reader closes the pipe."""
         arguments = ("--seed", "5", "--minutes", "1", "--trace")
         command = [sys.executable, "-m", "cartnet", "simulate", *arguments]
         with subprocess.Popen(
@@ -128,7 +127,7 @@ class SimulateTests(SynchronousTestCase):
         self.assertEqual((traced.returncode, said), (1, ""))
 
     def test_misuse(self) -> None:
-        """Options that make no sense are one line each."""
+        """Invalid options give a one-line error and status 2."""
         status, out, err = self.run_tool("--seeds", "9..2")
         self.assertEqual((status, out), (2, ""))
         self.assertIn("such as 1..100", err)

@@ -1,4 +1,4 @@
-"""The line protocol, typed by hand."""
+"""Tests for ``cartnet talk``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class TalkTests(SynchronousTestCase):
         return subprocess.run(tool, input=LINES, capture_output=True, check=False)
 
     def test_until_all_is_answered(self) -> None:
-        """What is typed goes out, what comes is shown, also after the last line."""
+        """Input is sent and replies are printed, even after the input has ended."""
         heard = b""
 
         def answer() -> None:
@@ -41,7 +41,7 @@ class TalkTests(SynchronousTestCase):
         self.assertEqual((talked.returncode, talked.stderr), (0, b""))
 
     def test_nobody(self) -> None:
-        """Where nobody answers it says so in a line."""
+        """If nothing is listening, the command fails with a one-line error."""
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{closed.getsockname()[1]}"

@@ -1,4 +1,4 @@
-"""The twistd plugin; cheap to import: twistd reads every plugin for its help."""
+"""The twistd plugin. It must import quickly, since twistd loads every plugin."""
 
 from __future__ import annotations
 

@@ -1,12 +1,12 @@
-"""The admin line protocol, for telnet, nc and ``cartnet ctl``.
+"""The admin line: a text protocol for telnet, nc and ``cartnet ctl``.
 
 Read in this order::
 
-    lines.py       a terminal's bytes -> lines, and text that is safe to show (pure)
-    commands.py    what can be typed, and what each command does
-    format.py      statuses and tables as lines for a person (pure)
-    replies.py     a reply as it is sent, lines or JSON (pure)
-    session.py     who may type what; one line in, one reply out
-    protocol.py    the connection
-    port_owner.py  who holds an admin port that could not be had
+    lines.py       removes telnet commands and control characters (pure)
+    commands.py    runs each admin command
+    format.py      formats replica statuses and tables as text (pure)
+    replies.py     encodes a reply as text or JSON (pure)
+    session.py     checks the password, runs each line and logs it
+    protocol.py    the Twisted protocol and factory
+    port_owner.py  finds out which cluster is already using an admin port
 """

@@ -1,4 +1,4 @@
-"""What each command of the admin line does (:mod:`cartnet.shop.api.admin_commands`)."""
+"""Runs the admin commands defined in :mod:`cartnet.shop.api.admin_commands`."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def changes(words: list[str]) -> bool:
-    """Whether something is not as it was once such a command has been done."""
+    """Return whether the command changes the cluster or the shop."""
     match words:
         case ["stock", *rest]:
             return len(rest) > 1
@@ -33,18 +33,22 @@ def changes(words: list[str]) -> bool:
 
 
 class InventoryClient(Protocol):
-    """Less than a group's client: ``ctl --url`` has only a console to ask."""
+    """The one client method that admin commands use to reach the inventory.
+
+    It is kept this small so that ``ctl --url`` can implement it over HTTP.
+    """
 
     def call(
         self, call: str, args: dict[str, Any], /, *, resend: bool
     ) -> Awaitable[msgspec.Raw]:
-        """Ask the inventory's leader."""
+        """Send a call to the inventory's leader and return the raw response."""
 
 
 class Commanded(Protocol):
-    """A cluster, as far as commands concern it; what is refused raises Refused.
+    """The cluster operations that admin commands need.
 
-    :class:`cartnet.supervisor.cluster.Cluster` says what each does.
+    They are documented on :class:`cartnet.supervisor.cluster.Cluster`, and raise
+    ``Refused`` on failure.
     """
 
     @property
@@ -74,15 +78,18 @@ class Commanded(Protocol):
 
 
 class Commands:
-    """The commands that concern the cluster, not the connection."""
+    """Runs admin commands against a cluster.
+
+    The session handles the commands that affect only the connection.
+    """
 
     def __init__(self, cluster: Commanded) -> None:
         self._cluster = cluster
 
     async def run(self, words: list[str]) -> Reply:
-        """Do a command.
+        """Run one command and return its reply.
 
-        :raises Refused: with one sentence, where it could not be done.
+        :raises Refused: if the command fails.
         """
         match words:
             case ["help", *about]:
@@ -102,7 +109,8 @@ class Commands:
                 then = f"start it on its host: {RUN_REPLICA} {added.name}"
                 done = f"added {added.name} at {address}"
                 if added.already:
-                    # The rest is for who asks again after a timeout.
+                    # The operator may be retrying after a timeout, so still give the
+                    # next steps.
                     done = f"{added.name} at {address} is a member already"
                     then = f"if it does not run, {then}"
                 return _changed(done, added, then)
@@ -151,7 +159,7 @@ class Commands:
         return Reply(tuple(lines), statuses)
 
     async def _of_one(self, name: str) -> list[Status]:
-        # Its whole group is asked: an ex-leader is only known by the one after it.
+        # Query the whole group: only the new leader's term reveals a stale leader.
         group = self._cluster.everyone.group_of(name).name
         statuses = await self._cluster.group_statuses(group)
         return [status for status in statuses if status.name == name]
@@ -185,7 +193,7 @@ class Commands:
         stock = int(quantity)
         if stock > STOCK_MAX:
             raise _bad_stock(quantity)
-        # Not resent: what somebody else set in between would be undone.
+        # Do not retry: that could overwrite a change made by someone else in between.
         await self._cluster.inventory.call(
             "set_stock", {"item": item, "stock": stock}, resend=False
         )
@@ -202,7 +210,7 @@ class Commands:
 
 
 def misuse(verb: str) -> Refused:
-    """Say how a command is used, or that there is none of this name."""
+    """Return the error for wrong arguments to a command, or an unknown command."""
     if verb in VERBS:
         return Refused("bad_request", f"usage: {VERBS[verb].usage}")
     return Refused(

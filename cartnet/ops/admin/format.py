@@ -1,4 +1,4 @@
-"""Replies as text for a person: aligned columns, a replica in detail. Pure."""
+"""Formats replica statuses and tables as text for the admin line."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 def columns(rows: Sequence[Sequence[str]]) -> list[str]:
-    """Align cells two spaces apart; a row's last cell has nothing behind it."""
+    """Align cells in columns two spaces apart, without trailing whitespace."""
     widths: dict[int, int] = {}
     for row in rows:
         for at, cell in enumerate(row):
@@ -24,7 +24,7 @@ def columns(rows: Sequence[Sequence[str]]) -> list[str]:
 
 
 def _fronts(status: Status) -> bool:
-    """Whether it is a balancer before a database, which has no terms and no file."""
+    """Return whether this is a PostgreSQL gateway, which has no term and no file."""
     without = not status.term and not status.database_bytes
     return without and status.role in ("leader", "candidate")
 
@@ -35,12 +35,13 @@ def _database(status: Status) -> str:
 
 
 def listed(statuses: Sequence[Status], outside: Collection[str] = ()) -> list[str]:
-    """One line a replica; of one that is not alive nothing is known.
+    """Format the output of ``list``: one line per replica.
 
-    Whoever leads a group that serves nobody leads its log alone: that is said, too. So
-    is whom a leader waits for before its group can speak the newest version.
+    A replica that is not alive shows only its state. A live one also shows whether it
+    is stopped or not ready, and a leader lists the members that block an upgrade to the
+    newest format version.
 
-    :param outside: those whom only the configuration names.
+    :param not_added: replicas that are in the configuration file but are not members.
     """
     return columns([_row(status, status.name in outside) for status in statuses])
 
@@ -58,7 +59,7 @@ def _row(status: Status, outside: bool) -> list[str]:
     log = f"term={status.term} commit={status.commit} applied={status.applied}"
     row += [status.role, log]
     if status.role == "-":
-        return row  # It is still reading its file.
+        return row  # The replica is still reading its file.
     if status.stopped is not None:
         row.append("stopped")
     if status.not_ready is not None:
@@ -67,13 +68,13 @@ def _row(status: Status, outside: bool) -> list[str]:
     if status.awaited:
         row.append(f"waits for {' '.join(status.awaited)}")
     elif status.speaks < versions.NEWEST:
-        # A leader of an older release does not know that anybody waits.
+        # A leader that runs an older release does not report a blocked upgrade.
         row.append("older release")
     return row
 
 
 def detailed(status: Status) -> list[str]:
-    """All that is known of a replica."""
+    """Format the output of ``status`` for one replica."""
     lines = [f"{status.name}  {status.address}  {status.state}"]
     if status.removed:
         lines.append("  removed from its group")
@@ -114,7 +115,7 @@ def _digest(status: Status) -> str:
 
 
 def _pace(status: Status) -> str:
-    """How long writes take, where there were any lately."""
+    """Format the write latency percentiles, or "" if there were no recent writes."""
     if status.write_p50_ms is None:
         return ""
     return f" p50={status.write_p50_ms:g} ms p99={status.write_p99_ms:g} ms"

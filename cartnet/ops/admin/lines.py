@@ -1,4 +1,4 @@
-"""A terminal's bytes as lines, and text that is safe to show. Pure."""
+"""Removes telnet commands and control characters from admin input."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ class _Expect(enum.Enum):
 
 
 class TelnetFilter:
-    """Skips a telnet client's commands (RFC 854) and subnegotiations (RFC 855).
+    """Removes telnet commands (RFC 854) and subnegotiations (RFC 855) from a stream.
 
-    A doubled 255 is a byte of text, and CR NUL is what a telnet client in character
-    mode sends for Enter.
+    A doubled 255 stands for one literal byte. CR NUL, which a telnet client in
+    character mode sends for Enter, becomes CR LF.
     """
 
     def __init__(self) -> None:
@@ -29,7 +29,7 @@ class TelnetFilter:
         self._after_cr = False
 
     def feed(self, data: bytes) -> bytes:
-        """Give the text among ``data``, wherever the stream was cut."""
+        """Return the text in ``data``. A telnet command may span several calls."""
         text = bytearray()
         for byte in data:
             match self._expect:
@@ -65,7 +65,7 @@ class TelnetFilter:
 
 
 def printable(text: str) -> str:
-    """Leave out control characters, and those that turn or hide what is shown."""
+    """Remove control characters and Unicode characters that reorder or hide text."""
     return "".join(
         character
         for character in text

@@ -1,4 +1,4 @@
-"""Who holds an admin port that could not be had."""
+"""Finds out which cluster is using an admin port that could not be bound."""
 
 from __future__ import annotations
 
@@ -13,9 +13,10 @@ _GREETING = re.compile(rb"cartnet \S+, cluster (.+): \d+ replicas? here")
 
 
 def holder(endpoint: str) -> str | None:
-    """Name the cluster whose process listens on ``endpoint``, None for anything else.
+    """Return the name of the cluster that listens on ``endpoint``, or None.
 
-    Asks it and blocks for a moment; meant for before the reactor runs.
+    This connects and reads the greeting. It blocks briefly, so call it before the
+    reactor starts.
     """
     place = listening(endpoint)
     if place.port is None:

@@ -1,4 +1,4 @@
-"""A connection to the admin port."""
+"""The Twisted protocol and factory for the admin port."""
 
 from __future__ import annotations
 
@@ -40,9 +40,10 @@ PROMPT: Final = "> "
 
 @implementer(IHalfCloseableProtocol, IPushProducer)
 class AdminProtocol(Protocol):
-    """Lines in, replies out, one after the other.
+    """Reads command lines and answers them one at a time, in order.
 
-    A slow reader is not read from either, so that replies do not pile up.
+    If the client stops reading replies, the protocol stops reading commands, so that
+    replies do not pile up in memory.
     """
 
     def __init__(
@@ -72,7 +73,7 @@ class AdminProtocol(Protocol):
 
     @property
     def _connection(self) -> Any:
-        # A stream's methods are spread over several of Twisted's interfaces.
+        # Typed as Any: a TCP transport's methods span several Twisted interfaces.
         return self.transport
 
     @override
@@ -105,7 +106,7 @@ class AdminProtocol(Protocol):
         self._work()
 
     def _turn_away(self, what: str) -> None:
-        """Take nothing of it: a web page must not be able to send commands."""
+        """Close the connection unanswered, so that web pages cannot send commands."""
         if self._owner.ration.admits():
             self._logger.warn("{what} on the admin port: closed", what=what)
         self._close()
@@ -152,7 +153,7 @@ class AdminProtocol(Protocol):
     # --- The connection --------------------------------------------------------------
 
     def _pace(self) -> None:
-        """Read on only while there is room for commands."""
+        """Pause reading while the command queue is full, and resume afterwards."""
         reading = len(self._lines) < ADMIN_LINES_WAITING_MAX
         if reading is self._reading or self._closed or self._ended:
             return
@@ -167,25 +168,25 @@ class AdminProtocol(Protocol):
             self._closed = True
             self._lines.clear()
             self._forget_timers()
-            # A transport with a producer would wait for more.
+            # A transport does not close while a producer is registered.
             self._connection.unregisterProducer()
             self._connection.loseConnection()
-            # It waits for who does not read, too.
+            # loseConnection() waits for the client to read, so abort if it never does.
             self._unread = self._clock.callLater(
                 CLOSE_SECONDS_MAX, self._connection.abortConnection
             )
 
     def pauseProducing(self) -> None:  # noqa: N802 (Twisted's name)
-        """The other end does not read its replies."""
+        """Stop running commands, because the client is not reading its replies."""
         self._held = True
 
     def resumeProducing(self) -> None:  # noqa: N802 (Twisted's name)
-        """It has read them."""
+        """Resume running commands, because the client has caught up."""
         self._held = False
         self._work()
 
     def stopProducing(self) -> None:  # noqa: N802 (Twisted's name)
-        """The connection is gone."""
+        """Stop running commands, because the connection is gone."""
         self._closed = True
 
     @override
@@ -196,15 +197,15 @@ class AdminProtocol(Protocol):
         self._owner.lost()
 
     def readConnectionLost(self) -> None:  # noqa: N802 (Twisted's name)
-        """Nothing more comes (``echo list | nc``): answer what has come, then close."""
+        """Answer the queued commands, then close (as for ``echo list | nc``)."""
         self._ended = True
         self._work()
 
     def writeConnectionLost(self) -> None:  # noqa: N802 (Twisted's name)
-        """Nobody reads any longer."""
+        """Close the connection, because replies can no longer be sent."""
         self._close()
 
-    # --- Time ------------------------------------------------------------------------
+    # --- Timeouts --------------------------------------------------------------------
 
     def _still_here(self) -> None:
         if self._idle is None:
@@ -220,7 +221,10 @@ class AdminProtocol(Protocol):
             self._close()
 
     def _time_line(self) -> None:
-        """A line that has begun must end in time, however many bytes trickle in."""
+        """Start or cancel the deadline for completing a partly received line.
+
+        Further bytes do not extend the deadline.
+        """
         if not self._splitter.unfinished:
             if self._unfinished is not None:
                 self._unfinished.cancel()
@@ -244,9 +248,9 @@ class AdminProtocol(Protocol):
 class AdminFactory(ServerFactory):
     """Serves the admin line protocol.
 
-    :ivar greeting: the first line of every connection.
-    :ivar connections_count: how many there are now.
-    :ivar ration: of log lines about what has changed nothing.
+    :ivar greeting: the first line sent on every connection.
+    :ivar connections_count: the number of open connections.
+    :ivar log_limit: limits log lines about events that changed nothing.
     """
 
     noisy = False
@@ -259,11 +263,11 @@ class AdminFactory(ServerFactory):
         leave: Callable[[], None],
         logger: Logger,
     ) -> None:
-        """Serve ``cluster``.
+        """Create a factory whose commands act on ``cluster``.
 
-        :param password: None where none is needed.
-        :param leave: stops this process, replicas first; called for ``exit`` once its
-            reply is on its way.
+        :param password: the admin password, or None if none is required.
+        :param stop_process: stops the replicas and then this process. It is called for
+            ``exit``, after the reply has been written.
         """
         count, name = len(cluster.here), cluster.topology.cluster
         self.greeting = (
@@ -304,9 +308,9 @@ class AdminFactory(ServerFactory):
         return AdminProtocol(self._clock, self, session, self._logger)
 
     def leave(self) -> None:
-        """Stop the process, in a turn of its own: the reply is being sent."""
+        """Stop the process in the next reactor turn, so that the reply is sent first."""
         self._clock.callLater(0, self._leave)
 
     def lost(self) -> None:
-        """A connection has ended."""
+        """Record that a connection has closed."""
         self.connections_count -= 1

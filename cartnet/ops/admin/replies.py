@@ -1,4 +1,4 @@
-"""What a command comes to: for a person lines, for a program one line of JSON."""
+"""Encodes an admin command's reply as lines of text or as one line of JSON."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from cartnet.base.quoting import one_line
 
 @dataclass(frozen=True)
 class Reply:
-    """A command's answer: lines for a person, a value for a program."""
+    """A command's result, as lines of text and as a value for ``json`` mode."""
 
     lines: tuple[str, ...]
     value: object
 
 
 def reply_text(outcome: Reply | Refused, as_json: bool) -> str:
-    """Write an answer or an error as it is sent: lines, each with its end."""
+    """Encode a reply or an error as newline-terminated text."""
     if isinstance(outcome, Reply):
         if as_json:
             return _json({"ok": outcome.value})

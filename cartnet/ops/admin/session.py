@@ -1,4 +1,4 @@
-"""Who may type what: one line in, one reply out."""
+"""Authenticates an admin connection, and runs and logs its commands."""
 
 from __future__ import annotations
 
@@ -38,19 +38,22 @@ class After(enum.Enum):
     STAY = enum.auto()
     CLOSE = enum.auto()
     EXIT = enum.auto()
-    """It closes, and the process stops."""
+    """Close the connection and stop the process."""
 
 
 @dataclass(frozen=True)
 class Said:
-    """A reply as it is sent: lines, each with its end; empty for an empty line."""
+    """An encoded reply, and what to do with the connection after sending it.
+
+    ``text`` holds newline-terminated lines. It is empty in reply to an empty line.
+    """
 
     text: str
     after: After = After.STAY
 
 
 class PasswordLock:
-    """The admin password, and patience with those who guess it."""
+    """Checks the admin password, and rate-limits wrong guesses per host."""
 
     def __init__(self, clock: IReactorTime, password: str | None) -> None:
         self._clock = clock
@@ -59,14 +62,14 @@ class PasswordLock:
 
     @property
     def closed(self) -> bool:
-        """Whether a password is needed at all."""
+        """Whether a password is required."""
         return self._password is not None
 
     def check(self, host: str, typed: str) -> None:
-        """Compare a password.
+        """Check a password that was sent from ``host``.
 
-        :raises Refused: ``unauthenticated``, or ``rate_limited`` after too many wrong
-            ones from this host.
+        :raises Refused: ``unauthenticated`` if it is wrong, or ``rate_limited`` after
+            too many wrong passwords from this host.
         """
         if self._password is None:
             return
@@ -89,7 +92,7 @@ class PasswordLock:
 
 
 class Session:
-    """One connection's commands, answered in order."""
+    """The login state of one admin connection. Runs its commands in order."""
 
     def __init__(
         self,
@@ -102,11 +105,11 @@ class Session:
         logger: Logger,
         ration: Ration,
     ) -> None:
-        """Serve one connection.
+        """Create the session of one connection.
 
-        :param who: the other end, for the log.
-        :param host: its host; None for a local socket.
-        :param ration: of log lines about what has changed nothing.
+        :param peer: the client's address, for the log.
+        :param host: the client's host, or None for a UNIX socket.
+        :param log_limit: limits log lines about commands that changed nothing.
         """
         self._clock = clock
         self._commands = commands
@@ -120,7 +123,7 @@ class Session:
         self._is_open = not lock.closed
 
     async def answer(self, line: bytes) -> Said:
-        """Do what a line asks; whatever it holds, there is one reply."""
+        """Run the command in ``line``. Any input produces exactly one reply."""
         typed = printable(line.decode("utf-8", "replace"))
         words = typed.split()
         as_json = words[:1] == ["json"]
@@ -129,7 +132,7 @@ class Session:
         elif not words:
             return Said("")
         if words[:1] == ["password"]:
-            # A password may have spaces; all that follows is it.
+            # A password may contain spaces, so take the whole rest of the line.
             secret = typed.partition("password")[2].strip()
             words = ["password", secret] if secret else ["password"]
         after = After.STAY
@@ -203,12 +206,15 @@ class Session:
 
 
 def _is_command(words: list[str]) -> bool:
-    """Whether it begins as a command; else it may be a password, typed for one."""
+    """Return whether the first word is a command.
+
+    Anything else might be a password typed by mistake, and must not be logged.
+    """
     return not words or words[0] in VERBS
 
 
 def _audited(words: list[str]) -> str:
-    """A command as it may be logged."""
+    """Return the command's text for the audit log, without any password."""
     if words[:1] == ["password"]:
         return "password (not logged)"
     if not _is_command(words):

@@ -56,7 +56,7 @@ class BackupFolder:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        # By path, modification time and size, so that each file is opened only once.
+        # Cached by path, modification time and size, so each file is opened only once.
         self._known: dict[tuple[Path, float, int], BackupFile] = {}
 
     def list(self, inventory_id: str, now: float) -> Listing:

@@ -26,15 +26,16 @@ UNREADABLE: Final = (
 """The exceptions raised by reading a damaged archive, or one that is no backup."""
 
 Rows = list[tuple[str, list[list[Any]]]]
-"""Rows of some tables, each table's under its name."""
+"""A list of (table name, rows) pairs: the contents of one file in the archive."""
 
 
 class GroupPart(msgspec.Struct, frozen=True):
     """One group's entry in a backup's table of contents.
 
-    :ivar index: above it nothing was numbered yet.
-    :ivar version: of its tables.
-    :ivar digest: of all rows that are kept.
+    :ivar index: an upper bound on the log indexes used in the group's ids and
+        revisions.
+    :ivar version: the format version of the group's tables.
+    :ivar digest: the checksum of all the group's rows in the backup.
     """
 
     name: str
@@ -47,11 +48,11 @@ class GroupPart(msgspec.Struct, frozen=True):
 
 
 class Contents(msgspec.Struct, frozen=True):
-    """What a backup has.
+    """A backup's table of contents.
 
-    :ivar made_at: when that was, in Unix seconds.
-    :ivar pictures: the names of those that were uploaded.
-    :ivar credentials: whether passwords' hashes and programs' tokens are there.
+    :ivar made_at: when the backup was made, in Unix seconds.
+    :ivar pictures: the file names of the uploaded pictures.
+    :ivar credentials: whether password hashes and API tokens are included.
     :ivar epoch: the greatest epoch of any group (see ``cartnet recover``), or 0.
     """
 

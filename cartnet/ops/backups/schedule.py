@@ -76,7 +76,7 @@ class Schedule:
         )
 
     def start(self, inventory: Client) -> None:
-        """Begin checking. ``inventory`` tells which shop this is."""
+        """Start the periodic checks. ``inventory`` is used to look up the shop's id."""
         self._running = Deferred.fromCoroutine(self._run(inventory))
         self._running.addErrback(self._ended)
 
@@ -107,7 +107,7 @@ class Schedule:
                 seconds = RETRY_SECONDS
             else:
                 led = bool(self._leaders)
-                # The feed of orders is named by the inventory's id.
+                # The order feed's name is the inventory's group id.
                 await self._check(msgspec.json.decode(answer, type=Parts).feed, led=led)
             if not self._stopped and led == bool(self._leaders):
                 self._sleep = pause(self._seams.clock, seconds)

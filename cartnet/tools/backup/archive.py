@@ -1,7 +1,7 @@
-"""A backup: one file with the tables of all groups, as JSON in a ZIP archive.
+"""Reads and writes a backup: all groups' tables as JSON in one ZIP archive.
 
-What it holds is said at its end: of a file that was cut off nothing is used. The
-archive has a checksum for each part, and its contents have a digest for each group.
+The table of contents is written last, so a truncated file is rejected as a whole. ZIP
+has a checksum for each member, and the table of contents has a digest for each group.
 """
 
 from __future__ import annotations
@@ -38,13 +38,13 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group, Kind
 
 NEVER_KEPT: Final = frozenset({"sessions", "resets"})
-"""Tables whose rows open an account to whoever reads them, and that nobody misses."""
+"""Tables that are never backed up: they give access to accounts and are expendable."""
 
 
 class Writer:
-    """Writes the groups one after the other.
+    """Writes the groups into a backup archive, one after another.
 
-    :ivar coverage: the groups that were written, and the shards that they refer to.
+    :ivar coverage: the groups written so far, and the shards that they refer to.
     """
 
     def __init__(self, archive: zipfile.ZipFile, *, credentials: bool) -> None:
@@ -58,12 +58,12 @@ class Writer:
         self.begin()
 
     def begin(self) -> None:
-        """Begin a group, perhaps anew."""
+        """Start a group, discarding any rows of an unfinished attempt."""
         self._files: list[str] = []
         self._sent = self._kept = self._rows = 0
 
     def write(self, part: Rows, kind: Kind) -> None:
-        """Write rows of a group."""
+        """Write a batch of the current group's rows."""
         kept: Rows = []
         for table, rows in part:
             self.coverage.add_rows(table, rows)
@@ -85,10 +85,10 @@ class Writer:
     def end(
         self, group: Group, index: int, version: int, expected: str | None = None
     ) -> None:
-        """Say which group it was.
+        """Finish the current group and add it to the table of contents.
 
-        :param expected: the digest of its tables where they come from.
-        :raises ToolError: they have not arrived as they were sent.
+        :param expected: the digest of the group's tables at the source, if known.
+        :raises ToolError: if the rows received do not match ``expected``.
         """
         if expected is not None and digest.in_hex(self._sent) != expected:
             raise ToolError(f"{group.name} has not arrived as it was sent: try again")
@@ -101,22 +101,22 @@ class Writer:
         self.begin()
 
     def write_picture(self, path: Path) -> None:
-        """Write an item's picture, which is small already."""
+        """Add an item's picture without compression, since it is already compressed."""
         self._archive.write(path, f"{PICTURES}/{path.name}", zipfile.ZIP_STORED)
         self._pictures.append(path.name)
 
     def _left_of(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
-        """Return a row without what is not for everybody who reads the file."""
+        """Return the row with its secrets removed, or None to omit the whole row."""
         if table in NEVER_KEPT:
             return None
         if self._credentials or table not in ("accounts", "tokens"):
             return row
         if table == "tokens" or kind == "inventory":
-            return None  # The operator's password is made anew.
+            return None  # A new operator password is generated after a restore.
         return [row[0], "", *row[2:]]
 
     def finish(self, cluster: str, made_at: int) -> Contents:
-        """Say what there is: without it the file is none."""
+        """Write the table of contents, without which the backup is invalid."""
         contents = Contents(
             FORMAT,
             __version__,
@@ -139,9 +139,9 @@ assert [each.name for each in TABLES["accounts"].columns[:2]] == [
 
 @contextmanager
 def written(path: Path) -> Iterator[zipfile.ZipFile]:
-    """Give an archive that takes its place once it is whole, and on the disk.
+    """Create an archive that appears at ``path`` only once complete and synced.
 
-    :raises ToolError: there is one already, or the disk refuses.
+    :raises ToolError: if ``path`` already exists or cannot be written.
     """
     part = path.with_name(f".{path.name}.part")
     try:
@@ -162,9 +162,9 @@ def written(path: Path) -> Iterator[zipfile.ZipFile]:
 
 
 class Backup:
-    """One that is read.
+    """Reads a backup archive and verifies what it reads.
 
-    :ivar contents: what it has.
+    :ivar contents: the backup's table of contents.
     """
 
     def __init__(self, path: Path, archive: zipfile.ZipFile) -> None:
@@ -179,9 +179,9 @@ class Backup:
             )
 
     def rows(self, group: GroupPart) -> Iterator[tuple[str, list[list[Any]]]]:
-        """Give all rows of a group, table by table, each perhaps several times.
+        """Yield a group's rows as (table, rows) batches. A table may have several.
 
-        :raises ToolError: they are not as they were written.
+        :raises ToolError: after the last batch, if the rows do not match the digest.
         """
         total = 0
         for name in group.files:
@@ -193,9 +193,9 @@ class Backup:
             raise self._damaged(group.name)
 
     def picture(self, name: str) -> bytes:
-        """Return a picture.
+        """Return the bytes of a picture.
 
-        :raises ToolError: it is not what its name says.
+        :raises ToolError: if they do not match the content hash in its name.
         """
         try:
             data = self._archive.read(f"{PICTURES}/{name}")
@@ -219,9 +219,9 @@ class Backup:
 
 @contextmanager
 def opened(path: Path) -> Iterator[Backup]:
-    """Open a backup.
+    """Open a backup for reading.
 
-    :raises ToolError: it is none, or damaged.
+    :raises ToolError: if the file is unreadable, damaged or not a backup.
     """
     try:
         with zipfile.ZipFile(path) as archive:

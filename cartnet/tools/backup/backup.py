@@ -1,8 +1,8 @@
-"""``cartnet backup``: the tables of all groups, while customers shop.
+"""``cartnet backup``: saves the tables of all groups while the shop is running.
 
-Each group is copied as it is at a moment of its own: the shards first, then the
-inventory, which may know more of orders than they did, and the directory last. What
-they disagree about is settled when the backup is restored, as after a crash.
+Each group is copied at a different moment: first the shards, then the inventory, and
+the directory last. The inventory may therefore know of orders that the shards' copies
+lack. A restore reconciles such differences.
 """
 
 from __future__ import annotations
@@ -47,10 +47,10 @@ if TYPE_CHECKING:
     from cartnet.verification.offline.report import Progress
 
 LOOK_SECONDS: Final = 0.1
-"""Between two looks at whether a copy is made."""
+"""How often to poll a leader until its copy is ready."""
 
 TRYING_SECONDS_MAX: Final = 60.0
-"""For so long a group is tried that does not go on."""
+"""How long to retry a group that makes no progress."""
 
 ROWS_AT_ONCE: Final = 5_000
 
@@ -73,13 +73,13 @@ def run(
     credentials: bool,
     files: bool = False,
 ) -> str:
-    """Write a backup of a shop; say how much it has.
+    """Write a backup of the shop, and return a summary of its contents.
 
-    :param warn: is told of a group that has to be waited for, and of orders that
+    :param warn: called with warnings about an unavailable group, and about orders that
         belong to no shard.
-    :param files: read the data folder, and ask no replica.
-    :param credentials: keep passwords' hashes and programs' tokens.
-    :raises ToolError: there is none.
+    :param files: read the files in the data folder instead of querying the replicas.
+    :param credentials: include password hashes and API tokens.
+    :raises ToolError: if no backup was written.
     """
     topology = configuration.topology
     if configuration.engine is None:
@@ -110,7 +110,7 @@ def run(
 
 
 def _require_configured(shards: set[str], configuration: Configuration) -> None:
-    """:raises ToolError: the configuration lacks one of these shards."""
+    """Raise ToolError if any of these shards is missing from the configuration."""
     missing = shards - {shard.name for shard in configuration.topology.shards}
     if missing:
         raise ToolError(
@@ -120,18 +120,18 @@ def _require_configured(shards: set[str], configuration: Configuration) -> None:
 
 
 def _pictures(folder: Path) -> list[Path]:
-    """Return the pictures that there are on this host."""
+    """Return the uploaded pictures that are stored on this host."""
     if not folder.is_dir():
         return []
     return sorted(path for path in folder.iterdir() if NAME.fullmatch(path.name))
 
 
 def in_order(topology: Topology) -> tuple[Group, ...]:
-    """Return the groups in the order in which they are copied."""
+    """Return the groups in the order in which they must be copied."""
     return (*topology.shards, topology.inventory, topology.balancers)
 
 
-# --- Replicas ------------------------------------------------------------------------
+# --- From running replicas -----------------------------------------------------------
 
 
 async def _copy_cluster(
@@ -170,7 +170,7 @@ async def _anybody_answers(clients: Iterable[GroupClient]) -> bool:
         for name in client.group.names
     ]
     first = await DeferredList(asked, fireOnOneCallback=True, consumeErrors=True)
-    return isinstance(first, tuple)  # Else it is the list of all failures.
+    return isinstance(first, tuple)  # DeferredList gives a list if all failed.
 
 
 async def _copy_group(
@@ -181,8 +181,7 @@ async def _copy_group(
     progress: Progress,
     warn: Progress,
 ) -> None:
-    """Have the group's leader copy its tables; where it is followed by another, that
-    one begins anew."""
+    """Copy a group's tables from its leader, and start again if the leader changes."""
     copy = seams.token_bytes(32).hex()
     until = seams.clock.seconds() + TRYING_SECONDS_MAX
     warned = False
@@ -227,12 +226,12 @@ async def _take(seams: Seams, client: GroupClient, copy: str) -> Taken:
         await deferLater(seams.clock, LOOK_SECONDS)
 
 
-# --- A database, or files ------------------------------------------------------------
+# --- From PostgreSQL or from replica files -------------------------------------------
 
 
 def _copy_database(target: str, configuration: Configuration, writer: Writer) -> int:
-    """Read all groups in one transaction, which sees one moment."""
-    # What it needs is there where a database is.
+    """Read all groups in one transaction, which gives a consistent snapshot."""
+    # Imported late: the driver is installed only where PostgreSQL is used.
     from cartnet.tools.backup.copy import shop_in
 
     topology = configuration.topology
@@ -246,7 +245,10 @@ def _copy_database(target: str, configuration: Configuration, writer: Writer) ->
 def _copy_files(
     configuration: Configuration, writer: Writer, progress: Progress
 ) -> int:
-    """Read a majority of each group's files; they are as old as their last command."""
+    """Read each group from a majority of its files.
+
+    Return the time of the last command in any of them, which dates the backup.
+    """
     found, times = present(configuration), set()
     for group in in_order(configuration.topology):
         with TemporaryDirectory(prefix="cartnet-backup-") as folder:
@@ -268,7 +270,7 @@ def _write(tables: Any, group: Group, writer: Writer) -> None:
 
 
 def tables_of(group: Group) -> Iterator[Table]:
-    """Give the definitions of a group's tables."""
+    """Yield the definitions of a group's tables."""
     for kind in machine_for(group.kind).kinds:
         layout = LAYOUTS[kind]
         yield layout.table

@@ -1,4 +1,4 @@
-"""Whether copies of all groups are a shop, and how much of one."""
+"""Checks that copies of all groups form a consistent shop, and summarises it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def check_groups(copies: Mapping[str, GroupCopy], topology: Topology) -> None:
-    """:raises ToolError: one is not there, or has nothing yet."""
+    """Raise ToolError if a group is uninitialised or a user's shard is missing."""
     for copy in copies.values():
         if groups.group_id(copy.objects) is None:
             raise ToolError(f"{copy.group.name} has never served: it holds no shop")

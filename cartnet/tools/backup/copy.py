@@ -1,7 +1,8 @@
-"""``cartnet copy``: a whole shop from the replicas' files into a database, or back.
+"""``cartnet copy``: copies a shop from replica files to PostgreSQL, or back.
 
-What is sent is as it is to arrive: orders and clocks are settled before, in copies of
-the files. So each table can be held against what was sent.
+Pending orders and clock skew are settled first, in working copies of the files. The
+rows then transfer unchanged, so each table can be read back and compared with what was
+sent.
 """
 
 from __future__ import annotations
@@ -42,12 +43,13 @@ _GOES_ON: Final = (
 
 
 def into_database(configuration: Configuration, target: str, progress: Progress) -> str:
-    """Copy what the files hold into an empty database; say how much that was.
+    """Copy the replica files into an empty database, and return a summary.
 
-    All becomes visible at once, in the end. Shards are looked at first, the directory
-    last: what a running cluster does meanwhile is known to those looked at later.
+    Everything is written in one transaction. The shards are read first and the
+    directory last, so if the cluster is running, the later groups know at least as much
+    as the earlier ones.
 
-    :raises ToolError: nothing was changed.
+    :raises ToolError: if the copy fails. The database is then unchanged.
     """
     topology = _of_replicas(configuration)
     with _database(target, writes=True) as database:
@@ -78,7 +80,7 @@ def into_database(configuration: Configuration, target: str, progress: Progress)
 def send(
     copies: dict[str, GroupCopy], topology: Topology, target: str, progress: Progress
 ) -> None:
-    """Put groups whose orders are settled into an empty database."""
+    """Write the groups to an empty database. Their orders must be settled first."""
     with _database(target, writes=True) as database:
         _refuse_shop(database, topology)
         database.create(topology)
@@ -99,10 +101,10 @@ def into_files(
     progress: Progress,
     token_bytes: Callable[[int], bytes],
 ) -> str:
-    """Make the files of all replicas from a database; say how much they hold.
+    """Create the files of all replicas from a database, and return a summary.
 
-    :param token_bytes: chance, for the files' ids.
-    :raises ToolError: there is no file yet.
+    :param token_bytes: the source of random bytes for the files' ids.
+    :raises ToolError: if the copy fails. No files are then left behind.
     """
     topology = _of_replicas(configuration)
     with shop_in(source, topology):
@@ -137,14 +139,14 @@ def into_files(
         return done
 
 
-# --- What is there -------------------------------------------------------------------
+# --- Checks of the source and the target ---------------------------------------------
 
 
 @contextmanager
 def shop_in(source: str, topology: Topology) -> Iterator[bulk.Database]:
-    """Read a shop's database, in one transaction.
+    """Open a shop's database for reading, in one transaction.
 
-    :raises ToolError: it has none.
+    :raises ToolError: if the database holds no shop.
     """
     with _database(source, writes=False) as database:
         _require_shop(database, topology)
@@ -170,7 +172,7 @@ def _database(target: str, *, writes: bool) -> Iterator[bulk.Database]:
 
 
 def _runs(files: Iterable[Path]) -> bool:
-    """Whether a replica has one of the files in hand."""
+    """Return whether a running replica has locked any of the files."""
     for path in files:
         try:
             with kept_still(path.with_name(f"{path.name}.lock")):
@@ -200,11 +202,11 @@ def _require_shop(database: bulk.Database, topology: Topology) -> None:
         )
 
 
-# --- On the way ----------------------------------------------------------------------
+# --- Transferring rows ---------------------------------------------------------------
 
 
 class Rows(Protocol):
-    """One group's tables, wherever they are."""
+    """Reads and writes one group's tables, in SQLite or in PostgreSQL."""
 
     def read(self, table: Table) -> Generator[Row]: ...
 
@@ -213,7 +215,7 @@ class Rows(Protocol):
 
 @dataclass
 class Tally:
-    """So many rows, and what tells them from others: the sum of their hashes."""
+    """The number of rows seen and the sum of their hashes."""
 
     rows: int = 0
     total: int = 0
@@ -230,7 +232,7 @@ class Tally:
 
 
 def _transfer(copy: GroupCopy, source: Rows, target: Rows, progress: Progress) -> int:
-    """Copy a group's tables and read them back; return the sum of all rows' hashes."""
+    """Copy a group's tables, verify them, and return the sum of the row hashes."""
     total = 0
     for table in copy.tables:
         name = f"{copy.group.name}: {table.name}"
@@ -240,7 +242,7 @@ def _transfer(copy: GroupCopy, source: Rows, target: Rows, progress: Progress) -
         def tell(rows: int, name: str = name) -> None:
             progress(f"{name}, {rows:,} rows")
 
-        # Closed here, whatever happens: their connections end before they would.
+        # Close the generators explicitly, before their connections are closed.
         with closing(source.read(table)) as rows:
             target.write(table, sent.counting(table, rows, tell))
         with closing(target.read(table)) as rows:
@@ -256,7 +258,10 @@ def _transfer(copy: GroupCopy, source: Rows, target: Rows, progress: Progress) -
 
 
 def _note_clock(copy: GroupCopy, now: int) -> None:
-    """Have log time go on by the database's clock, even if it is ahead of that."""
+    """Record the skew if log time is ahead of the database's clock.
+
+    Log time then keeps advancing with that clock.
+    """
     _, by = groups.ahead(copy.objects, now)
     if by > AHEAD_SECONDS_MIN:
         groups.note_ahead(copy.objects, by)

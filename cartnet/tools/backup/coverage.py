@@ -21,7 +21,7 @@ class Coverage:
         self._current_id: str | None = None
 
     def add_rows(self, table: str, rows: list[list[Any]]) -> None:
-        """Take some rows of the current group."""
+        """Collect the references in a batch of the current group's rows."""
         if table == "homes":
             self.home_shards.update(column(table, "shard", rows))
         elif table == "finished_orders":
@@ -35,9 +35,9 @@ class Coverage:
         self._group_ids[name], self._current_id = self._current_id, None
 
     def check(self) -> list[str]:
-        """Return warnings about a backup that can be restored.
+        """Check that the backup can be restored, and return any warnings.
 
-        :raises ToolError: the backup cannot be restored.
+        :raises ToolError: if it cannot be restored.
         """
         for name, group_id in self._group_ids.items():
             if group_id is None:

@@ -1,7 +1,8 @@
-"""A group's tables as its acknowledged commands have left them, from its files.
+"""Reads a group's tables from its replica files, with all acknowledged writes.
 
-Replicas may go on writing: of a majority's files, copied one after the other, the best
-log has all that was acknowledged before the first was copied.
+The replicas may still be running. The files of a majority are copied one after another,
+and the most up-to-date log among them holds every write that was acknowledged before
+the first copy began.
 """
 
 from __future__ import annotations
@@ -40,12 +41,11 @@ def read(
     folder: Path,
     progress: Progress,
 ) -> tuple[Path, int]:
-    """Copy a group's files; give the copy whose tables are the group's, and at which
-    index.
+    """Copy a group's files, and return the up-to-date copy and its log index.
 
-    :param found: the files that there are, by replica.
-    :param folder: where the copies go; only that one is left.
-    :raises ToolError: there are too few, or they are damaged.
+    :param found: the paths of the existing files, by replica name.
+    :param folder: receives the copies. All but the returned one are deleted.
+    :raises ToolError: if there are too few files, or they are damaged.
     """
     chapter = Chapter()
     copies = {name: folder / f"{name}.db" for name in group.names if name in found}
@@ -77,7 +77,7 @@ def read(
 
 @contextmanager
 def tables_in(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
-    """Open the copy of a file, with tables as this release has them."""
+    """Open a copied file and migrate its tables to the newest format version."""
     dbapi = importlib.import_module(library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
@@ -89,7 +89,7 @@ def tables_in(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
 
 
 def _copy(path: Path, copy: Path) -> None:
-    """Copy what is committed in a file, whoever is writing to it."""
+    """Copy a SQLite file's committed contents, even while a replica writes to it."""
     dbapi = importlib.import_module(library()[0])
     try:
         with (
@@ -102,7 +102,7 @@ def _copy(path: Path, copy: Path) -> None:
 
 
 def _look(files: list[ReplicaFile], chapter: Chapter) -> None:
-    """Hold the newest tables against their digest, or the newest that are sound."""
+    """Verify the files against their digests, newest first, until one is intact."""
     for file in sorted(files, key=lambda each: each.applied_index, reverse=True):
         file.sound = False
         with (

@@ -1,4 +1,4 @@
-"""Files that replicas start on as a formed group, with tables from elsewhere."""
+"""Creates replica files from copied tables, as an already bootstrapped group."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ if TYPE_CHECKING:
     from cartnet.verification.offline.report import Progress
 
 FIRST_TERM: Final = 1
-"""In which nobody has led; the first leader has a higher one."""
+"""The term of the new log. It has no leader, so the first leader's term is higher."""
 
 
 @contextmanager
 def writing_to(folder: Path | str) -> Iterator[None]:
-    """Turn a refusal of the disk, such as a lack of space, into a one-line error.
+    """Turn a disk error, such as a full disk, into a one-line ToolError.
 
-    :param folder: is named in the message.
+    :param folder: the folder to name in the message.
     """
     dbapi = importlib.import_module(library()[0])
     try:
@@ -61,12 +61,13 @@ def new_epoch(
 ) -> int:
     """Return an epoch that fences all former replicas of a shop.
 
-    It is the time in milliseconds, but exceeds every known epoch in case a clock was
-    wrong. Its last digits are random, so that two restores hardly ever get the same.
+    The epoch is the time in milliseconds, raised above every known epoch in case a
+    clock was wrong. Its last digits are random, so two restores almost never get the
+    same epoch.
 
-    :param data: a folder in which former replicas may have left their marks.
-    :param known: the greatest epoch that the source of the files knows.
-    :param now: in Unix seconds.
+    :param data: a folder in which former replicas may have left join markers.
+    :param known: the greatest epoch recorded in the source of the files.
+    :param now: the current time in Unix seconds.
     """
     former = max(known, join_marker.greatest(data))
     return max(now * 1000, former + 1) + int.from_bytes(token_bytes(2)) % 1000
@@ -74,9 +75,9 @@ def new_epoch(
 
 @contextmanager
 def places(configuration: Configuration) -> Iterator[None]:
-    """Keep the places of all replicas' files, where there must be none.
+    """Lock the paths of all replica files for the duration of the block.
 
-    :raises ToolError: there is one, or somebody is about to make it.
+    :raises ToolError: if a file already exists, or another process holds its lock.
     """
     topology = configuration.topology
     with ExitStack() as stack:
@@ -100,11 +101,11 @@ def places(configuration: Configuration) -> Iterator[None]:
 def making(
     path: Path, cluster: str, group: Group, version: int = versions.NEWEST
 ) -> Iterator[GroupCopy]:
-    """Make the file of a group's first replica; its tables are filled meanwhile.
+    """Create the file of a group's first replica, for the block to fill with rows.
 
-    Whoever does so says with the copy's index what the log begins behind.
+    The block must set the copy's ``index``. The new log starts after that index.
 
-    :param version: of the rows that the tables are filled with.
+    :param version: the format version of the rows that will be inserted.
     """
     dbapi = importlib.import_module(library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
@@ -137,7 +138,7 @@ def _multiply(
     epoch: int,
     token_bytes: Callable[[int], bytes],
 ) -> None:
-    """Put a copy of a group's file into a folder for each replica, with its own id."""
+    """Copy a group's file into ``folder`` once per replica, each with its own id."""
     dbapi = importlib.import_module(library()[0])
     founders = {name: token_bytes(FILE_ID_BYTES).hex() for name in group.names}
     for name, file_id in founders.items():
@@ -162,8 +163,10 @@ def put_in_place(
     token_bytes: Callable[[int], bytes],
     progress: Progress,
 ) -> None:
-    """Copy each group's file for its replicas, and move the files to where a cluster
-    starts on them. If one cannot be moved, none stays."""
+    """Copy each group's file for its replicas, and move all to the data folder.
+
+    If any file cannot be moved, those that were already moved are deleted.
+    """
     for group, path in made.items():
         progress(f"copying {group.name} for its replicas")
         _multiply(path, group, folder, epoch, token_bytes)
@@ -174,7 +177,7 @@ def put_in_place(
             (folder / file.name).rename(file)
             undo.callback(file.unlink)
         for file in files:
-            # The members of a former group are no concern of this one.
+            # A former cluster's join marker does not apply to the new file.
             join_marker.mark_of(file).unlink(missing_ok=True)
         sync_folder(configuration.data)
         undo.pop_all()

@@ -1,4 +1,4 @@
-"""One group's tables in a file of the tool's own, in one transaction."""
+"""One group's tables in a temporary working file."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ ROWS_AT_ONCE: Final = 512
 
 
 class GroupCopy:
-    """The tables as they are to arrive; what is done to them stays here.
+    """A working copy of a group's tables. Changes do not affect the source.
 
-    :ivar index: above it nothing is numbered yet.
+    :ivar index: the highest log index that has been used so far.
     """
 
     def __init__(self, group: Group, cursor: Any, index: int) -> None:
@@ -37,7 +37,7 @@ class GroupCopy:
 
     @property
     def tables(self) -> Iterator[Table]:
-        """The definitions of all there are."""
+        """The definitions of all the group's tables."""
         for kind in self._machine.kinds:
             layout = LAYOUTS[kind]
             yield layout.table
@@ -45,7 +45,7 @@ class GroupCopy:
                 yield layout.lines
 
     def apply(self, command: Command) -> Answer:
-        """Do what an entry of the group's log would; no time passes meanwhile."""
+        """Apply a command as the next log entry, without advancing log time."""
         self.index += 1
         payload = msgspec.json.encode(Stamped(0, command))
         return self._machine.apply(self.objects, self.index, payload)
@@ -55,21 +55,21 @@ class GroupCopy:
         return int(self.cursor.fetchone()[0])
 
     def column(self, query: str, *parameters: object) -> set[int]:
-        """Return the numbers that a query finds, each once."""
+        """Return the distinct values of a query that selects one integer column."""
         self.objects.flush()
         self.cursor.execute(query, parameters)
         return {value for (value,) in self.cursor.fetchall()}
 
     def read(self, table: Table) -> Generator[Row]:
-        """Give all rows of a table, in any order."""
-        # Not from an index, which may hold what the table does not.
+        """Yield all rows of a table, in no particular order."""
+        # Bypass the indexes: a damaged one may disagree with the table.
         query = f"SELECT * FROM {table.name} NOT INDEXED"  # noqa: S608 # our own table's name
         found = self.cursor.connection.execute(query)
         while rows := found.fetchmany(ROWS_AT_ONCE):
             yield from rows
 
     def write(self, table: Table, rows: Iterable[Row]) -> None:
-        """Put rows in place of what a table holds."""
+        """Replace the contents of a table with ``rows``."""
         self.cursor.execute(f"DELETE FROM {table.name}")  # noqa: S608 # likewise
         marks = ", ".join("?" * table.width)
         self.cursor.executemany(f"INSERT INTO {table.name} VALUES ({marks})", rows)  # noqa: S608 # likewise

@@ -42,7 +42,7 @@ def is_running(configuration: Configuration) -> bool:
 
 
 def refuse_if_running(configuration: Configuration) -> None:
-    """:raises ToolError: the shop is running on other hosts."""
+    """Raise ToolError if the shop is running at the configured addresses."""
     if is_running(configuration):
         raise ToolError(
             f"{RUNNING}, and a restored host would replace it with the backup. A host"

@@ -1,9 +1,11 @@
-"""Nothing is under way in a copy: a database has no such thing, nor who would end it.
+"""Finishes the checkouts and restocks that are in progress in a copy of a shop.
 
-What a shard has begun is brought to its end by what the inventory says, as the shard's
-next leader would do it: checkouts, and returns of what was cancelled. The inventory's
-files were copied later, and may know of more than the shards' copies do. That is undone
-where an order is missing, and done where it was cancelled.
+PostgreSQL does both atomically, so it has no coordinator that could finish them later.
+Each is completed with the inventory's decision, as the shard's next leader would do.
+
+The inventory was copied after the shards, so it may know more than they do. Its
+allocations for orders that no shard has are undone, and orders that it has already
+restocked are cancelled.
 """
 
 from __future__ import annotations
@@ -43,10 +45,10 @@ if TYPE_CHECKING:
 def settle(
     shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms
 ) -> list[str]:
-    """Have shards and inventory agree on all orders, and on the feed.
+    """Make the shards and the inventory agree on all orders and on the order feed.
 
-    :param terms: what orders are sold on that are not decided yet.
-    :return: the orders that only the inventory knew to be cancelled.
+    :param terms: the shop's terms of sale, for orders that are not yet decided.
+    :return: the ids of the orders that only the inventory knew to be cancelled.
     """
     ids = {id_of(shard): shard for shard in shards}
     for shard_id, shard in ids.items():
@@ -55,7 +57,7 @@ def settle(
     for shard_id, shard in ids.items():
         _check_out(shard, shard_id, inventory, terms)
         cancelled += _take_back(shard, shard_id, inventory)
-    # They are for who asks again.
+    # Stored refusals only serve retries, and no checkout is left to retry.
     for refused in inventory.objects.select(RefusedTake, "TRUE"):
         inventory.objects.remove(refused)
     events = {each: order_events.count(shard.objects) for each, shard in ids.items()}
@@ -68,14 +70,14 @@ def settle(
 
 
 def _undo_later(inventory: GroupCopy, shard_id: str, index: int) -> None:
-    """Undo what was taken for a shard's orders behind an index."""
+    """Undo the allocations for a shard's orders after the log index ``index``."""
     later = "group_id = ? AND order_index > ?"
     for taking in inventory.objects.select(Taking, later, shard_id, index):
         undo(inventory, taking)
 
 
 def undo(inventory: GroupCopy, taking: Taking) -> None:
-    """Put back what was taken, unless it is back, and forget the order."""
+    """Restock an allocation, if that is not yet done, and delete its records."""
     order = taking.group_id, taking.order_index
     inventory.apply(TakeBack(*order))
     returned = inventory.objects.get(Return, order)
@@ -90,13 +92,16 @@ def _check_out(
     for begun in orders.pending(shard.objects):
         decision = inventory.apply(messages.taking(shard_id, begun, 0, terms))
         if not isinstance(decision, Decision):
-            # Another order has its number: this one was not taken, and cannot be.
+            # Another order has its number, so this one can never be allocated.
             decision = Lapsed()
         shard.apply(messages.finishing(begun, decision, terms))
 
 
 def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> list[str]:
-    """Put back what cancelled orders had; cancel and name those with nothing left."""
+    """Restock cancelled orders, and cancel those that were already restocked.
+
+    Return the ids of the newly cancelled orders.
+    """
     cancelled = shard.column("SELECT log_index FROM orders WHERE status = 'cancelled'")
     returned = inventory.column(
         "SELECT order_index FROM returns WHERE group_id = ?", shard_id
@@ -112,9 +117,9 @@ def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> list[st
 
 
 def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> None:
-    """End the feed before the first event that is in no shard's copy.
+    """Truncate the order feed before the first event that no shard's copy has.
 
-    :param events: each shard's last one.
+    :param events: the number of each shard's last event, by the shard's group id.
     """
     objects = inventory.objects
     counts = objects.get(OrderCounts, 1) or OrderCounts()
@@ -151,8 +156,10 @@ def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> Non
 
 
 def count_on(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
-    """Note what replicas count and a database does not: how many orders and events
-    there are, as far as anybody has been told of them."""
+    """Set the order and event counters from the rows that exist.
+
+    Replicas store these counters in their tables, but PostgreSQL does not.
+    """
     objects = inventory.objects
     for shard in shards:
         (order,) = shard.column("SELECT COALESCE(MAX(log_index), 0) FROM orders")

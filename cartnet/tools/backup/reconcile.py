@@ -1,7 +1,8 @@
-"""After a loss: its names are not given again, and the groups agree on what is left.
+"""Makes the groups agree after data was lost, and avoids reusing lost ids.
 
-A recovered group may lack what others know of. The shards are right then: they have
-the customers, and the inventory and the directory can be made to fit them.
+A restored or recovered group may lack data that other groups refer to. The shards are
+then authoritative, because they hold the customers' data. The inventory and the
+directory are adjusted to match them.
 """
 
 from __future__ import annotations
@@ -43,14 +44,15 @@ DAY_SECONDS: Final = 24 * 3600
 
 
 def rename_feed(inventory: GroupCopy, name: str) -> None:
-    """Have no cursor of the feed of orders hold any more."""
+    """Rename the order feed, which invalidates all its cursors."""
     groups.rename(inventory.objects, name)
 
 
 def skip_places(inventory: GroupCopy) -> None:
-    """Have whoever has read lost places of the feed go on with the next that is given.
+    """Skip the feed offsets that lost log entries may have used.
 
-    A recovery does not rename the feed, so that its readers' cursors stay valid.
+    A recovery does not rename the feed, so its readers' cursors stay valid. A reader
+    who has seen lost offsets must not miss the next new event.
     """
     objects = inventory.objects
     counts = objects.get(OrderCounts, 1) or OrderCounts()
@@ -67,10 +69,11 @@ def _group(inventory: GroupCopy) -> Group:
 
 
 def skip_numbers(inventory: GroupCopy, now: int, since: int | None = None) -> None:
-    """Leave out the numbers that the orders of a lost time may have.
+    """Skip the order numbers that lost orders may have used.
 
-    :param now: in Unix seconds.
-    :param since: when that time began, likewise; by default at the last command.
+    :param now: the current time in Unix seconds.
+    :param since: the start of the lost period in Unix seconds. Defaults to the time of
+        the last command.
     """
     objects = inventory.objects
     seconds = max(0, now - (since or _group(inventory).log_time or now))
@@ -81,7 +84,7 @@ def skip_numbers(inventory: GroupCopy, now: int, since: int | None = None) -> No
 
 
 def renew_items(inventory: GroupCopy) -> None:
-    """Have whoever knows the items of a lost time learn all."""
+    """Give every item a new revision, so that caches and watchers reload them all."""
     objects = inventory.objects
     for item in objects.select(Item, "TRUE"):
         objects.put(replace(item, revision=inventory.index))
@@ -89,7 +92,7 @@ def renew_items(inventory: GroupCopy) -> None:
 
 
 def mend_homes(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
-    """Have the directory find every account."""
+    """Add a directory entry for every account that lacks one."""
     for shard in shards:
         for account in shard.objects.select(Account, "TRUE"):
             if not is_guest(account.username):
@@ -99,12 +102,15 @@ def mend_homes(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
 
 
 def mend_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
-    """Have stock taken for the shards' orders and no others; a line for each mended."""
+    """Make the stock allocations match the shards' orders exactly.
+
+    Return one line of text for each order that was reconciled.
+    """
     said: list[str] = []
     untaken: list[tuple[str, Order]] = []
     for shard in shards:
         shard_id = id_of(shard)
-        # Later ones are not lost: they came while the backup was made.
+        # Later allocations belong to orders placed during the backup, not lost ones.
         taken = inventory.column(
             "SELECT order_index FROM takings WHERE group_id = ? AND order_index <= ?",
             shard_id,
@@ -124,7 +130,10 @@ def mend_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
 
 
 def _take(inventory: GroupCopy, shard_id: str, order: Order) -> str:
-    """Take an order as it was sold; what stock lacks counts as put in (S7)."""
+    """Allocate an order's stock again, at the prices for which it was sold.
+
+    Any shortfall is recorded as stock added by the operator, to conserve stock (S7).
+    """
     objects = inventory.objects
     taking = _taking(shard_id, order)
     objects.add(taking)

@@ -1,4 +1,4 @@
-"""``cartnet recover``: a group that has lost its majority goes on from one file."""
+"""``cartnet recover``: restarts a group that lost its majority from one file."""
 
 from __future__ import annotations
 
@@ -42,9 +42,9 @@ if TYPE_CHECKING:
 
 
 def stopped_group(configuration: Configuration, name: str) -> Group:
-    """Find a group, and ask those of its replicas that run whether it serves.
+    """Return the named group, after checking that it has no working leader.
 
-    :raises ToolError: there is no such group of replicas, or it needs no recovery.
+    :raises ToolError: if there is no such group of replicas, or it needs no recovery.
     """
     if configuration.engine is not None:
         raise ToolError("[cluster] engine has a database in place of replicas' files")
@@ -90,10 +90,12 @@ def run(
     progress: Progress,
     now_ms: int,
 ) -> Iterator[str]:
-    """Say what the files know and what would be lost, ask, and do it; line by line.
+    """Describe the files and the possible loss, ask for confirmation, and recover.
 
-    :param wanted: the name of a replica or of a file; by default the best.
-    :raises ToolError: the group is as it was.
+    Yields the lines to print.
+
+    :param source: the replica or file to recover from, or None for the newest log.
+    :raises ToolError: if the recovery fails or is declined. The group is unchanged.
     """
     try:
         with held(configuration, group, progress) as files:
@@ -138,7 +140,10 @@ def _table(files: Sequence[Left]) -> Iterator[str]:
 
 
 def _former(files: Sequence[Left]) -> list[Left]:
-    """Set-aside files of an earlier founding, whose terms say nothing of their age."""
+    """Return the quarantined files that date from an earlier bootstrap.
+
+    Their terms cannot be compared with those of the current files.
+    """
     known = {id_ for one in files if one.path == one.place for id_ in one.founders}
     return [one for one in files if known and one.founders and not known & one.founders]
 
@@ -184,7 +189,7 @@ def _losses(group: Group, files: Sequence[Left], chosen: Left) -> Iterator[str]:
 
 
 def _keep(path: Path, undo: ExitStack) -> Path:
-    """Copy a database to a free name beside it; ``undo`` removes the copy."""
+    """Copy a database to an unused name in its folder. ``undo`` deletes the copy."""
     names = (path.with_name(f"{path.name}.before-recovery-{n}") for n in count(1))
     kept = next(name for name in names if not name.exists())
     undo.callback(_remove, kept)
@@ -200,7 +205,10 @@ def _remove(database: Path) -> None:
 def _members(
     group: Group, files: Sequence[Left], chosen: Left
 ) -> tuple[dict[str, str], int]:
-    """Its members and those whose addition it missed; how many names were given."""
+    """Return the recovered group's members, and the number of names ever assigned.
+
+    The members are those in the chosen file, plus any that were added after it.
+    """
     own = chosen.roster
     assert own is not None, "it is fit"
     rosters = [file.roster for file in files if file.roster is not None]
@@ -217,9 +225,9 @@ def _members(
 def _recover(
     group: Group, files: Sequence[Left], chosen: Left, now_ms: int
 ) -> Path | None:
-    """Put the recovered file in its place; return where the former one is kept.
+    """Install the recovered file, and return the path of the old file's copy.
 
-    All that needs space on the disk is done before the former file is given up.
+    Every step that needs disk space is done before the old file is replaced.
     """
     place = chosen.place
     with ExitStack() as undo:
@@ -239,7 +247,7 @@ def _recover(
                     with suppress(FileNotFoundError):
                         Path(f"{draft}{part}").rename(f"{place}{part}")
             sync_folder(place.parent)
-    with suppress(join_marker.NotMarked):  # The replica writes its mark when it starts.
+    with suppress(join_marker.NotMarked):  # The replica also writes it at startup.
         join_marker.write(place, epoch)
     return kept
 
@@ -248,7 +256,7 @@ def _take_over(
     path: Path, group: Group, files: Sequence[Left], chosen: Left, now_ms: int
 ) -> int:
     """Recover the database at ``path`` in one transaction; return its new epoch."""
-    # This host's clock may be behind that of a former recovery.
+    # This host's clock may be behind the one that an earlier recovery used.
     former = max(max(file.epoch, join_marker.read(file.place) or 0) for file in files)
     dbapi = importlib.import_module(library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:

@@ -1,4 +1,4 @@
-"""What is left of a group: what each file knows, and whether one can go on from it."""
+"""Inspects a group's surviving files to find those that it can be recovered from."""
 
 from __future__ import annotations
 
@@ -30,11 +30,12 @@ if TYPE_CHECKING:
 
 @dataclass
 class Left:
-    """One file; the numbers are known where ``roster`` is.
+    """A surviving replica file. Its numbers are valid only if ``roster`` is set.
 
-    :ivar unfit: why the group cannot go on from it; empty where it can.
-    :ivar term: of its log's last entry, whose index is ``last``.
-    :ivar founders: the ids of the files that count for it.
+    :ivar problem: why the group cannot be recovered from this file, or "" if it can.
+    :ivar term: the term of the last log entry.
+    :ivar last: the index of the last log entry.
+    :ivar founders: the ids of the files that this one has admitted to the group.
     """
 
     replica: str
@@ -49,12 +50,12 @@ class Left:
 
     @property
     def place(self) -> Path:
-        """Where its replica starts from; elsewhere a file is set aside."""
+        """The path that the replica opens. It differs from ``path`` if quarantined."""
         return self.path.with_name(f"{self.replica}.db")
 
     @property
     def age(self) -> tuple[int, int, int]:
-        """Greater where the log is newer."""
+        """A sort key that is greater for a more up-to-date log."""
         return self.epoch, self.term, self.last
 
     @property
@@ -66,9 +67,11 @@ class Left:
 def held(
     configuration: Configuration, group: Group, progress: Progress
 ) -> Iterator[list[Left]]:
-    """Look at a group's files, set-aside ones too; no replica starts meanwhile.
+    """Lock and inspect a group's files, including quarantined ones.
 
-    :raises ToolError: there is none, or a running process holds one.
+    No replica of the group can start until the block ends.
+
+    :raises ToolError: if there are no files, or a running process holds one.
     """
     data = configuration.data
     with ExitStack() as stack:
@@ -101,7 +104,7 @@ def _locked(path: Path) -> FileLock:
 
 
 def _look(left: Left, configuration: Configuration, progress: Progress) -> None:
-    """Check a copy of the file, and try the recovery on that."""
+    """Check a copy of the file, and try a recovery on that copy."""
     report = Report()
     chapter = report["files"]
     with TemporaryDirectory(prefix="cartnet-recover-") as folder:

@@ -1,9 +1,9 @@
-"""``cartnet restore``: a backup becomes the files of all replicas, or a database.
+"""``cartnet restore``: creates replica files, or fills a database, from a backup.
 
-What was done after the backup is lost, and whoever did it may remember. So nothing that
-comes later gets a name of that time: log indexes, and with them orders' ids, go on
-behind a gap, and so do orders' numbers; the feed of orders has a new name. The files
-get a new epoch, which fences the replicas of the former cluster.
+Everything after the backup is lost, but clients may remember it, so its identifiers
+must not be reused. Log indexes (and therefore order ids) and order numbers resume after
+a gap, and the order feed gets a new name. The files get a new epoch, which fences the
+former cluster's replicas.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ Warning: the backup is dated later than this host's clock. If this clock is wron
 it and restore again: otherwise new orders may get the ids of lost ones."""
 
 CLOCK_TOLERANCE_SECONDS: Final = 60
-"""A backup may be dated so far in the future without a warning."""
+"""How far in the future a backup may be dated without causing a warning."""
 
 
 def restore(
@@ -69,12 +69,12 @@ def restore(
     token_bytes: Callable[[int], bytes],
     now: int,
 ) -> str:
-    """Have a shop be as a backup has it; say how much that is.
+    """Restore a backup, and return a report for the operator.
 
-    :param token_bytes: chance, for the files' ids.
-    :param now: in Unix seconds.
-    :raises ToolError: there is one already, the backup is none of this shop, or the
-        disk refuses. Nothing of the backup stays behind.
+    :param token_bytes: the source of random bytes for the files' ids.
+    :param now: the current time in Unix seconds.
+    :raises ToolError: if a shop already exists, the backup has different groups, or a
+        write fails. No restored data is left behind.
     """
     with opened(path) as backup:
         _check_names(backup, configuration)
@@ -190,9 +190,9 @@ def _restored(
     token_bytes: Callable[[int], bytes],
     now: int,
 ) -> Iterator[tuple[dict[Group, Path], dict[str, GroupCopy], list[str]]]:
-    """Make a file of each group in a folder; they are whole in the end.
+    """Build one file per group in ``folder``. They are complete when the block ends.
 
-    The lines name the orders that only one group knew.
+    Yields the paths, the open copies, and a line for each order that was reconciled.
     """
     topology = configuration.topology
     parts = {each.name: each for each in backup.contents.groups}

@@ -28,10 +28,12 @@ def verify(
     token_bytes: Callable[[int], bytes],
     now: int,
 ) -> list[str]:
-    """Return a description of a backup that can be restored. The shop is not touched.
+    """Check that a backup can be restored, and return lines that describe it.
 
-    :param now: in Unix seconds.
-    :raises ToolError: the backup is damaged or incomplete.
+    The shop itself is not touched.
+
+    :param now: the current time in Unix seconds.
+    :raises ToolError: if the backup is damaged or incomplete.
     """
     with opened(path) as backup:
         contents, coverage = backup.contents, Coverage()
@@ -57,7 +59,7 @@ def verify(
 
 
 def _topology(contents: Contents) -> Topology:
-    """Return the backup's groups with one replica each. Nothing ever listens."""
+    """Return the backup's groups with one replica each, at placeholder addresses."""
     groups = (
         group_of_addresses(group.name, group.kind, (f"127.0.0.1:{port}",))
         for port, group in enumerate(contents.groups, start=1)

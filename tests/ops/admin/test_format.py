@@ -1,4 +1,4 @@
-"""Replies as text for a person."""
+"""Tests for the text output of ``list`` and ``status``."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from cartnet.replication.replica.status import Status
 
 
 class StoppedTests(SynchronousTestCase):
-    """A group that serves nobody, though one of its replicas has the office."""
+    """A group that has a leader but has stopped serving."""
 
     def setUp(self) -> None:
         self.leader = Status(
@@ -21,7 +21,7 @@ class StoppedTests(SynchronousTestCase):
         )
 
     def test_listed(self) -> None:
-        """The list says so behind each of its replicas that knows."""
+        """``list`` marks each live replica that knows that its group is stopped."""
         dead = Status("it1", "10.0.0.1:7106", "it", "dead")
 
         self.assertEqual(
@@ -34,13 +34,13 @@ class StoppedTests(SynchronousTestCase):
         )
 
     def test_detailed(self) -> None:
-        """A replica's status says why."""
+        """``status`` gives the reason why the group is stopped."""
         self.assertEqual(detailed(self.leader)[-1], "  stopped: tables differ")
 
 
 class AheadTests(SynchronousTestCase):
     def test_detailed(self) -> None:
-        """A leader's status says how far log time has parted from the clocks."""
+        """A leader's status shows how far log time is ahead of the clocks."""
         leader = Status(
             *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1), ahead_seconds=90_000
         )
@@ -48,10 +48,10 @@ class AheadTests(SynchronousTestCase):
 
 
 class UpgradeTests(SynchronousTestCase):
-    """A leader that cannot have its group speak the newest version yet."""
+    """A leader that cannot yet upgrade its group to the newest format version."""
 
     def test_awaited(self) -> None:
-        """The list names whom it waits for, the status why."""
+        """``list`` names the members that block the upgrade, and ``status`` says why."""
         awaited = {"it1": "not connected", "it2": "speaks version 2"}
         leader = Status(
             *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1), awaited=awaited
@@ -65,12 +65,12 @@ class UpgradeTests(SynchronousTestCase):
         self.assertIn("  waits for it2: speaks version 2", lines)
 
     def test_reading_its_file(self) -> None:
-        """Before a replica has read its file nothing is said of its release."""
+        """No version is shown for a replica that has not read its file yet."""
         (line,) = listed([Status("s1r0", "127.0.0.1:1", "s1", "alive")])
         self.assertTrue(line.endswith("term=0 commit=0 applied=0"), line)
 
     def test_older_leader(self) -> None:
-        """A leader that knows no newer version is named for what it is."""
+        """A leader that does not support the newest version is marked as older."""
         older = Status("it0", "10.0.0.1:7105", "it", "alive", "leader", 1)
 
         (line,) = listed([older])
@@ -79,10 +79,10 @@ class UpgradeTests(SynchronousTestCase):
 
 
 class FrontTests(SynchronousTestCase):
-    """A balancer whose shop a database has."""
+    """A balancer that is a gateway to PostgreSQL."""
 
     def test_shown(self) -> None:
-        """There is nothing to tell of a log."""
+        """A gateway shows the database's state instead of log positions."""
         front = Status(
             *("lb0", "10.0.0.1:8005", "lb", "alive", "leader"), speaks=versions.NEWEST
         )

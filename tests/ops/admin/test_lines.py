@@ -1,4 +1,4 @@
-"""A terminal's bytes."""
+"""Tests for filtering telnet commands and control characters."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ INTERRUPT = bytes([255, 244])
 
 
 class TelnetFilterTests(SynchronousTestCase):
-    """What a telnet client says to a server, as opposed to what is typed."""
+    """Separating typed text from a telnet client's commands."""
 
     def test_negotiation_is_skipped(self) -> None:
         """Options, subnegotiations and commands are left out of the text."""
@@ -27,7 +27,7 @@ class TelnetFilterTests(SynchronousTestCase):
         self.assertEqual(TelnetFilter().feed(b"a\xff\xffb"), b"a\xffb")
 
     def test_enter_in_character_mode(self) -> None:
-        """CR NUL is Enter; a NUL elsewhere is a NUL."""
+        """CR NUL becomes CR LF, and any other NUL is kept."""
         self.assertEqual(TelnetFilter().feed(b"list\r\0a\0"), b"list\r\na\0")
 
     @given(
@@ -37,7 +37,7 @@ class TelnetFilterTests(SynchronousTestCase):
         st.lists(st.integers(0, 40)),
     )
     def test_cuts_do_not_matter(self, pieces: list[bytes], cuts: list[int]) -> None:
-        """The text is the same wherever the stream was cut."""
+        """The text is the same however the stream is split into chunks."""
         stream = b"".join(pieces)
         telnet, text, at = TelnetFilter(), b"", 0
 
@@ -50,8 +50,8 @@ class TelnetFilterTests(SynchronousTestCase):
 
 
 class TextTests(SynchronousTestCase):
-    """What may be shown."""
+    """Making text safe to display."""
 
     def test_printable(self) -> None:
-        """Escape sequences, overprinting and direction marks are left out."""
+        """Control characters and text direction marks are removed."""
         self.assertEqual(printable("a\x1b[2Jb\x00\x7f\u202ec\u2028d\x85e"), "a[2Jbcde")

@@ -1,4 +1,4 @@
-"""Who holds an admin port that could not be had."""
+"""Tests for finding the cluster that is using an admin port."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from cartnet.ops.admin.port_owner import holder
 
 
 class HolderTests(SynchronousTestCase):
-    """Asking whoever listens there, by its greeting."""
+    """Identifying the listener from its greeting."""
 
     def holder_that_says(self, greeting: bytes) -> str | None:
         with socket.create_server(("127.0.0.1", 0)) as server:
@@ -29,7 +29,7 @@ class HolderTests(SynchronousTestCase):
         return found
 
     def test_cluster(self) -> None:
-        """A process of a cluster is known by the cluster's name."""
+        """A cartnet greeting yields the cluster's name."""
         self.assertEqual(
             self.holder_that_says(
                 b"cartnet 0.6.0, cluster demo: 1 replica here; help lists\n> "
@@ -38,12 +38,11 @@ class HolderTests(SynchronousTestCase):
         )
 
     def test_stranger(self) -> None:
-        """Anything else is nobody's."""
         self.assertIsNone(self.holder_that_says(b"SSH-2.0-OpenSSH_9.6\r\n"))
         self.assertIsNone(self.holder_that_says(b""))
 
     def test_nobody(self) -> None:
-        """Where nothing listens, and on a socket file, there is no holder."""
+        """The result is None for a closed port or a UNIX socket."""
         with socket.create_server(("127.0.0.1", 0)) as server:
             port = server.getsockname()[1]
 

@@ -1,4 +1,4 @@
-"""Conversations on the admin port, over a real supervisor of small replicas."""
+"""Tests for the admin line, with a real supervisor and fake replicas."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ ELSEWHERE = IPv4Address("TCP", "192.0.2.7", 40_000)
 
 
 class AdminTests(SynchronousTestCase):
-    """One process that runs all replicas, and a connection to it."""
+    """Sets up one process that runs all replicas, and an admin connection to it."""
 
     password: str | None = None
     address: IAddress = LOOPBACK
@@ -82,7 +82,7 @@ class AdminTests(SynchronousTestCase):
         return self.read()
 
     def type(self, command: str) -> str:
-        """Type a command; its reply ends with a prompt."""
+        """Send a command and return its reply, without the prompt that follows."""
         said = self.say(command.encode() + b"\n")
         self.assertTrue(said.endswith("> "), said)
         return said.removesuffix("> ")
@@ -96,10 +96,10 @@ class AdminTests(SynchronousTestCase):
 
 
 class ReplicaCommands(AdminTests):
-    """Commands about replicas."""
+    """Commands that inspect, kill and start replicas."""
 
     def test_list(self) -> None:
-        """A line a replica in aligned columns; a dead one's ends after its role."""
+        """``list`` prints one aligned line per replica, with no role for a dead one."""
         self.type("kill s1r1")
 
         log = "term=3 commit=120 applied=118  version=7\n"
@@ -114,7 +114,7 @@ class ReplicaCommands(AdminTests):
         )
 
     def test_kill_start_restart(self) -> None:
-        """Each says what it did, and what a replica's state forbids is an error."""
+        """Each command confirms its action, or fails if the replica's state forbids it."""
         self.assertEqual(self.type("kill s1r0"), "killed s1r0\n")
         self.assertEqual(self.type("kill s1r0"), "error: s1r0 is dead already\n")
         self.assertEqual(self.type("start s1r0"), "started s1r0\n")
@@ -123,7 +123,7 @@ class ReplicaCommands(AdminTests):
         self.assertEqual(self.type("kill s9r9"), "error: no replica is called s9r9\n")
 
     def test_status(self) -> None:
-        """A replica in detail, a group's, or all."""
+        """``status`` shows details of one replica, one group or all replicas."""
         self.assertEqual(
             self.type("status s1r0"),
             "s1r0  127.0.0.1:5005  alive\n"
@@ -145,7 +145,7 @@ class ReplicaCommands(AdminTests):
         )
 
     def test_leader(self) -> None:
-        """The leader's name alone, or why there is none."""
+        """``leader`` prints the leader's name, or an error if there is none."""
         self.assertEqual(self.type("leader s1"), "s1r0\n")
         self.type("kill s1r0")
         self.assertEqual(
@@ -157,7 +157,7 @@ class ReplicaCommands(AdminTests):
         )
 
     def test_json(self) -> None:
-        """The same replies as one line of JSON."""
+        """The ``json`` prefix returns the same replies as one line of JSON."""
         self.assertEqual(self.json("kill s1r0"), {"ok": "killed s1r0"})
         self.assertEqual(
             self.json("kill s1r0"),
@@ -173,10 +173,10 @@ class ReplicaCommands(AdminTests):
 
 
 class FaultCommands(AdminTests):
-    """Faults and hand-overs."""
+    """Commands for fault injection and leadership transfer."""
 
     def test_faults(self) -> None:
-        """A fault is begun and ended; a row that is not alive ends after its state."""
+        """Faults can be begun and ended, and show up as the replica's state."""
         for begun, state in (("paused", "paused"), ("isolated", "unreachable")):
             begin, end = {
                 "paused": ("pause", "resume"),
@@ -195,14 +195,14 @@ class FaultCommands(AdminTests):
             self.assertEqual(self.type(f"{end} s1r1"), f"error: s1r1 is not {begun}\n")
 
     def test_heal_all(self) -> None:
-        """Without a name all that are isolated are healed."""
+        """``heal`` without a name heals all isolated replicas."""
         self.type("isolate s1r1")
         self.type("isolate it0")
         self.assertEqual(self.type("heal"), "healed s1r1 it0\n")
         self.assertEqual(self.type("heal"), "nothing was isolated\n")
 
     def test_transfer(self) -> None:
-        """A transfer says that it has happened, or why it has not."""
+        """``transfer`` confirms the new leader, or explains why it failed."""
         self.assertEqual(self.type("transfer s1 s1r1"), "transferred s1 to s1r1\n")
         self.assertEqual(self.type("leader s1"), "s1r1\n")
         self.assertEqual(
@@ -215,10 +215,10 @@ class FaultCommands(AdminTests):
 
 
 class StockCommands(AdminTests):
-    """Commands about what is in stock."""
+    """Commands that read and change the inventory."""
 
     def test_stock(self) -> None:
-        """All items, one, and an item set."""
+        """``stock`` lists all items, shows one item, or sets an item's stock."""
         self.assertEqual(self.type("stock"), "A  96\nB  100\n")
         self.assertEqual(self.type("stock A"), "A  96\n")
         self.assertEqual(self.type("stock A 50"), "A  50\n")
@@ -226,7 +226,7 @@ class StockCommands(AdminTests):
         self.assertEqual(self.type("stock Z"), "error: no item is called Z\n")
 
     def test_stock_out_of_form(self) -> None:
-        """A stock is a whole number within bounds."""
+        """A stock that is not an integer within the limits is rejected."""
         for quantity in ("-1", "1.5", "1000000001", "\u0663", "lots"):
             self.assertIn(
                 "error: a stock is a whole number from 0 to 1000000000, not ",
@@ -235,11 +235,13 @@ class StockCommands(AdminTests):
         self.assertEqual(self.ports.stock["A"], 96)
 
     def test_reset(self) -> None:
-        """The inventory as it was at first."""
+        """``reset-inventory`` restores the initial items."""
         self.assertEqual(self.type("reset-inventory"), "A  100\nB  100\nC  100\n")
 
     def test_lost_password(self) -> None:
-        """The operator's new password is told, unless it is a configured one."""
+        """The operator's new password is printed, unless it is set in the
+        configuration.
+        """
         command = "reset-operator-password"
         self.assertEqual(
             self.type(command), "the operator's new password: new password\n"
@@ -248,7 +250,7 @@ class StockCommands(AdminTests):
         self.assertIn("the configured one again", self.type(command))
 
     def test_refusal(self) -> None:
-        """What the inventory refuses is an error line."""
+        """An error from the inventory is printed as an error line."""
         self.ports.refusal = Refused("unavailable", "it has no leader at the moment")
 
         for command in ("stock", "stock A 5", "reset-inventory"):
@@ -258,10 +260,10 @@ class StockCommands(AdminTests):
 
 
 class OtherCommands(AdminTests):
-    """Help, mistakes, leaving."""
+    """Help, usage errors, ``quit``, ``exit`` and logging."""
 
     def test_help(self) -> None:
-        """One line a command, and one for one command."""
+        """``help`` prints one line per command, or only the named command's line."""
         lines = self.type("help").splitlines()
 
         self.assertEqual(len(lines), len(VERBS))
@@ -271,7 +273,7 @@ class OtherCommands(AdminTests):
         )
 
     def test_mistakes(self) -> None:
-        """What is no command, or misused, is one error line that helps."""
+        """An unknown command or wrong arguments give one helpful error line."""
         self.assertEqual(
             self.type("haunt s1r0"),
             "error: there is no command 'haunt'; help lists the commands\n",
@@ -284,7 +286,7 @@ class OtherCommands(AdminTests):
         self.assertEqual(self.type(""), "")
 
     def test_quit(self) -> None:
-        """quit closes the connection alone."""
+        """``quit`` closes the connection without stopping the process."""
         self.assertEqual(self.say(b"quit\nlist\n"), "bye\n")
 
         self.assertTrue(self.closed)
@@ -292,7 +294,7 @@ class OtherCommands(AdminTests):
         self.assertEqual(self.left, 0)
 
     def test_exit(self) -> None:
-        """exit answers, closes, and then the process is told to stop."""
+        """``exit`` replies, closes the connection, and then stops the process."""
         self.assertEqual(self.say(b"exit\n"), "stopping\n")
 
         self.assertTrue(self.closed)
@@ -301,7 +303,9 @@ class OtherCommands(AdminTests):
         self.assertEqual(self.left, 1)
 
     def test_failure(self) -> None:
-        """A command that breaks is one error line; the log has the rest."""
+        """An unexpected exception is logged, and its details are not sent to the
+        client.
+        """
         self.ports.refusal = RuntimeError("secret")
 
         self.assertEqual(
@@ -310,11 +314,11 @@ class OtherCommands(AdminTests):
         self.assertEqual(len(self.flushLoggedErrors(RuntimeError)), 1)
 
     def test_no_password_is_needed(self) -> None:
-        """Where none is set any password will do."""
+        """Any password is accepted if none is configured."""
         self.assertEqual(self.type("password x"), "ok\n")
 
     def test_audit(self) -> None:
-        """Every command is logged with who typed it and what came of it."""
+        """Every command is logged with its client's address and its outcome."""
         with capturedLogs() as events:
             self.type("kill s1r0")
             self.type("kill \x1b[31ms1r0")
@@ -330,7 +334,7 @@ class OtherCommands(AdminTests):
         self.assertNotIn("hunter2", "".join(lines))
 
     def test_junk_in_the_log(self) -> None:
-        """Whatever is sent, the log takes little of it, and all that was done."""
+        """Log lines about junk input are rate-limited, but changes are always logged."""
         with capturedLogs() as events:
             for _ in range(20):
                 self.say(b"x\n" * 10 + b"list\nkill s9\npassword x\n")
@@ -352,7 +356,7 @@ class OtherCommands(AdminTests):
         self.assertEqual(len(events), 1)
 
     def test_audit_of_what_is_no_command(self) -> None:
-        """What may be a password with a slip of the finger is not logged either."""
+        """An unknown command is not logged, because it may be a mistyped password."""
         with capturedLogs() as events:
             for slip in (
                 "Password hunter2",
@@ -370,16 +374,16 @@ class OtherCommands(AdminTests):
 
 
 class Connections(AdminTests):
-    """Bytes, order, bounds, time."""
+    """Framing, ordering, limits and timeouts."""
 
     def test_crlf_and_cuts(self) -> None:
-        """Lines end with LF or CRLF, and come in any pieces."""
+        """Lines may end with LF or CRLF, and may be split across packets."""
         self.assertEqual(self.say(b"leader s1\r\n"), "s1r0\n> ")
         self.assertEqual(self.say(b"lead"), "")
         self.assertEqual(self.say(b"er s1\nleader it\n"), "s1r0\n> it0\n> ")
 
     def test_telnet(self) -> None:
-        """A telnet client's negotiation is skipped, and none is answered."""
+        """Telnet negotiation is skipped and never answered."""
         negotiation = b"\xff\xfd\x03\xff\xfb\x18\xff\xfa\x18\x00VT100\n\xff\xf0"
 
         self.assertEqual(self.say(negotiation + b"leader s1\r\n"), "s1r0\n> ")
@@ -403,7 +407,7 @@ class Connections(AdminTests):
         self.assertEqual(self.read(), "killed s1r0\n> it0\n> ")
 
     def test_too_many_at_once(self) -> None:
-        """With too many commands waiting nothing more is read for the time being."""
+        """Reading pauses while too many commands are queued."""
         ending = self.world.ending["s1r0"] = Deferred()
         self.say(b"kill s1r0\n" + b"leader it\n" * ADMIN_LINES_WAITING_MAX)
         self.assertEqual(self.transport.producerState, "paused")
@@ -414,7 +418,7 @@ class Connections(AdminTests):
         self.assertEqual(self.read().count("it0"), ADMIN_LINES_WAITING_MAX)
 
     def test_slow_reader(self) -> None:
-        """While replies are not read no more commands are done."""
+        """No commands run while the client is not reading its replies."""
         self.protocol.pauseProducing()
         self.assertEqual(self.say(b"leader it\n"), "")
 
@@ -423,22 +427,21 @@ class Connections(AdminTests):
         self.assertEqual(self.read(), "it0\n> ")
 
     def test_long_line(self) -> None:
-        """Lines before one that is too long are answered, then it ends."""
+        """An overlong line closes the connection, after earlier lines are answered."""
         said = self.say(b"leader it\n" + b"x" * (ADMIN_LINE_BYTES_MAX + 10))
 
         self.assertEqual(said, "it0\n> error: a line may have at most 4096 bytes\n")
         self.assertTrue(self.closed)
 
     def test_binary(self) -> None:
-        """Bytes that are no text are an error, and nothing breaks."""
+        """Binary input gives an error, and the connection stays usable."""
         self.assertEqual(self.type("leader it"), "it0\n")
         self.assertIn("error: there is no command", self.say(b"\x16\x03\x01\xfe\x80\n"))
         self.assertEqual(self.say(b"\0\x08\x7f\n"), "> ")
         self.assertEqual(self.type("leader it"), "it0\n")
 
     def test_other_protocols(self) -> None:
-        """What a web page has a browser say in TLS, or to a TURN server, is no command,
-        whatever lines there are in it."""
+        """Commands embedded in a browser's TLS or TURN handshake are not run."""
         session_id = b"\nexit\n".ljust(32, b"\0")
         hello = b"\x16\x03\x01\x00\xf8\x01\x00\x00\xf4\x03\x03" + bytes(32)
         for sent in (hello + b"\x20" + session_id, b"\0\x03\0\x10!\x12\xa4B\nexit\n"):
@@ -451,7 +454,9 @@ class Connections(AdminTests):
         self.assertEqual(self.left, 0)
 
     def test_half_close(self) -> None:
-        """After the end of input what was asked is answered, then it closes."""
+        """After a half-close, queued commands are answered before the connection
+        closes.
+        """
         ending = self.world.ending["s1r0"] = Deferred()
         self.say(b"kill s1r0\nleader it\n")
         self.protocol.readConnectionLost()
@@ -463,7 +468,9 @@ class Connections(AdminTests):
         self.assertTrue(self.closed)
 
     def test_lost_while_busy(self) -> None:
-        """A command whose connection is gone ends quietly, and those after it fall."""
+        """If the connection is lost, the current command finishes and the rest are
+        dropped.
+        """
         ending = self.world.ending["s1r0"] = Deferred()
         self.say(b"kill s1r0\nkill s1r1\n")
         self.protocol.connectionLost()
@@ -474,7 +481,7 @@ class Connections(AdminTests):
         self.assertNotIn("s1r1 crashed", self.world.events)
 
     def test_idle(self) -> None:
-        """A silent connection is closed, one that is used is not."""
+        """An idle connection is closed, and activity resets the timeout."""
         self.clock.advance(IDLE_SECONDS_MAX - 1)
         self.type("leader it")
         self.clock.advance(IDLE_SECONDS_MAX - 1)
@@ -485,7 +492,7 @@ class Connections(AdminTests):
         self.assertTrue(self.closed)
 
     def test_unfinished_line(self) -> None:
-        """A line must end in time, however many bytes trickle in."""
+        """An unfinished line times out, even while bytes keep trickling in."""
         for _ in range(int(ADMIN_UNFINISHED_SECONDS_MAX) + 1):
             self.say(b"x")
             self.clock.advance(1)
@@ -493,7 +500,7 @@ class Connections(AdminTests):
         self.assertTrue(self.closed)
 
     def test_finished_line_disarms(self) -> None:
-        """A finished line has no deadline."""
+        """Finishing a line cancels its timeout."""
         self.say(b"leader")
         self.say(b" it\n")
         self.clock.advance(ADMIN_UNFINISHED_SECONDS_MAX + 1)
@@ -501,7 +508,7 @@ class Connections(AdminTests):
         self.assertFalse(self.closed)
 
     def test_command_without_end(self) -> None:
-        """A command that takes too long is given up on; the connection goes on."""
+        """A command that takes too long times out, and the connection stays usable."""
         self.world.ending["s1r0"] = Deferred()
         self.say(b"kill s1r0\n")
 
@@ -514,7 +521,7 @@ class Connections(AdminTests):
         self.assertEqual(self.type("leader it"), "it0\n")
 
     def test_connections_are_bounded(self) -> None:
-        """Too many connections are turned away until others end."""
+        """Connections over the limit are rejected until another one closes."""
         for _ in range(ADMIN_CONNECTIONS_MAX - 1):
             self.connect()
         self.assertIsNone(self.factory.buildProtocol(LOOPBACK))
@@ -524,7 +531,7 @@ class Connections(AdminTests):
         self.connect()
 
     def test_no_timers_left(self) -> None:
-        """A connection that has ended leaves nothing behind."""
+        """A closed connection leaves no timers behind."""
         self.say(b"unfinished")
         self.protocol.connectionLost()
 
@@ -539,7 +546,7 @@ class Connections(AdminTests):
 
 
 class _Remembering(AdminFactory):
-    """:ivar built: the last connection."""
+    """An admin factory that keeps its most recent protocol in ``built``."""
 
     built: Any = None
 
@@ -550,12 +557,12 @@ class _Remembering(AdminFactory):
 
 
 class UnreadTests(TestCase):
-    """A real connection."""
+    """Tests over a real TCP connection."""
 
     timeout = 30
 
     async def test_cut_off(self) -> None:
-        """Who asks and asks and never reads is cut off once the connection closes."""
+        """A client that never reads its replies is aborted after the idle timeout."""
         clock = Clock()
         process = Process(World(), clock, "s1r0")
         factory = _Remembering(
@@ -564,7 +571,7 @@ class UnreadTests(TestCase):
         network: Any = reactor
         port = network.listenTCP(0, factory, interface="127.0.0.1")
         self.addCleanup(port.stopListening)
-        # The system takes little of what is not read.
+        # Use small socket buffers, so that they fill up quickly.
         port.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4_096)
         peer = socket.socket()
         self.addCleanup(peer.close)
@@ -582,13 +589,13 @@ class UnreadTests(TestCase):
 
 
 class Password(AdminTests):
-    """With a password set."""
+    """An admin port that requires a password."""
 
     password = "correct horse"
     address = ELSEWHERE
 
     def test_required(self) -> None:
-        """All but help, password and quit are refused before it is given."""
+        """Before the password is given, only help, password and quit are allowed."""
         refusal = "error: password required\n"
         for command in ("list", "kill s1r0", "stock A 0", "exit demo", "nonsense"):
             self.assertEqual(self.type(command), refusal)
@@ -601,7 +608,7 @@ class Password(AdminTests):
         self.assertNotIn("s1r0 crashed", self.world.events)
 
     def test_given(self) -> None:
-        """The password opens this connection, and no other."""
+        """The password authenticates only the connection that sent it."""
         self.assertEqual(self.type("password wrong"), "error: wrong password\n")
         self.assertEqual(self.type("leader s1"), "error: password required\n")
         self.assertEqual(self.type("password correct"), "error: wrong password\n")
@@ -612,7 +619,7 @@ class Password(AdminTests):
         self.assertEqual(self.type("leader s1"), "error: password required\n")
 
     def test_guessing(self) -> None:
-        """After too many wrong ones a host waits, whatever it types."""
+        """After too many wrong passwords a host must wait, even with the right one."""
         for _ in range(ADMIN_FAILURES_FREE):
             self.type("password wrong")
         self.connect()
@@ -626,7 +633,7 @@ class Password(AdminTests):
         self.assertEqual(self.type("password correct horse"), "ok\n")
 
     def test_exit_from_elsewhere(self) -> None:
-        """From another machine exit wants the cluster's name."""
+        """``exit`` from another machine requires the cluster's name as confirmation."""
         self.type("password correct horse")
         self.assertEqual(
             self.type("exit"),
@@ -637,10 +644,10 @@ class Password(AdminTests):
 
 
 class LocalSocket(AdminTests):
-    """A connection by a socket file."""
+    """A connection over a UNIX socket."""
 
     address = UNIXAddress(None)
 
     def test_exit(self) -> None:
-        """It is this machine, so exit needs no confirmation."""
+        """A UNIX socket is local, so ``exit`` needs no confirmation."""
         self.assertEqual(self.say(b"exit\n"), "stopping\n")

@@ -28,7 +28,7 @@ DAY = 24 * HOUR
 
 
 class ScheduleTests(SynchronousTestCase):
-    """The backup command is replaced by one that writes only the groups' ids."""
+    """Uses a fake backup command that writes only the groups' ids."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -52,7 +52,7 @@ class ScheduleTests(SynchronousTestCase):
         self.schedule.start(cast("Any", self))
 
     def call(self, *_: Any, **__: Any) -> Deferred[bytes]:
-        """Answer as the inventory."""
+        """Stand in for the inventory's client."""
         return succeed(msgspec.json.encode({"feed": self.ids["it"], "parts": []}))
 
     def run_command(self, _: str, command: list[str], **__: Any) -> Deferred[Any]:
@@ -92,7 +92,7 @@ class ScheduleTests(SynchronousTestCase):
         self.clock.pump([float(HOUR)] * 24 * days)
 
     def test_each_day(self) -> None:
-        """There is one backup a day, whoever leads, and the oldest are deleted."""
+        """One backup is made per day despite leader changes, and old ones are deleted."""
         self.task.led()
         [first] = self.files()
         self.task.deposed()
@@ -107,7 +107,7 @@ class ScheduleTests(SynchronousTestCase):
         self.assertEqual(self.status().warnings, ())
 
     def test_follower(self) -> None:
-        """A process that does not lead makes no backup, but reports those it has."""
+        """A follower's process makes no backups, but reports the existing ones."""
         old = self.write_dated(-3 * DAY)
 
         self.pass_days(1)
@@ -116,7 +116,7 @@ class ScheduleTests(SynchronousTestCase):
         self.assertEqual(self.status().last_good_at, old.stat().st_mtime)
 
     def test_handover_within_the_process(self) -> None:
-        """The old leader may step down after the new one has begun."""
+        """Backups continue if the old leader steps down after the new one is elected."""
         self.task.led()
         self.schedule.leader_task().led()
         self.task.deposed()
@@ -184,8 +184,7 @@ class ScheduleTests(SynchronousTestCase):
         self.assertEqual(self.files(), [new])
 
     def test_lost_data(self) -> None:
-        """Backups of an empty shop never displace those of the real one, even if only
-        one group lost its data."""
+        """Backups made after any group lost its data never displace the older ones."""
         self.task.led()
         for lost in (["s1"], list(self.ids)):
             self.pass_days(3)
@@ -224,7 +223,7 @@ class ScheduleTests(SynchronousTestCase):
         self.assertRegex(warning, f"^{damaged.name} .* damaged")
 
     def test_abandoned_file(self) -> None:
-        """A half-written file of a killed command does not stay for ever."""
+        """A half-written file left by a killed command is eventually deleted."""
         part = self.write(self.folder / ".cartnet-19700101-000000.backup.part", 0)
 
         self.task.led()

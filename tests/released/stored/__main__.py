@@ -20,7 +20,7 @@ from tests.released.write_files import lose_file, without_owner
 from tests.system.waiting import eventually
 
 DAYS_AGO: Final = 15
-"""When the shop opens. By today, payments are overdue and failing receivers stopped."""
+"""The shop's age, enough for payments to be overdue and failing webhooks stopped."""
 
 UNFINISHED: Final = """
 import runpy, sys
@@ -38,8 +38,10 @@ Coordinator._take = take
 _, _, *sys.argv = sys.argv
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
-"""Runs the command that follows it so that no checkout finishes. A checkout with an
-expected total loses the inventory's decision; any other never reaches the inventory."""
+"""A wrapper script that keeps every checkout from finishing. A checkout with an
+expected total loses the inventory's decision, and any other never reaches the
+inventory.
+"""
 
 
 def open_shop(shop: Shop) -> History:
@@ -81,7 +83,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     shop.tool("recover", "s2", "--yes")
     shop.start()
     lose_file(cluster, "it1")
-    # This one keeps its write-ahead log, and will need a snapshot.
+    # it2 keeps its write-ahead log, and will need a snapshot.
     cluster.do("kill it2")
     history.sell()
     history.leave_loose_ends()
@@ -90,7 +92,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     shop.tool("backup", "--with-credentials", str(kept / "backup" / "shop.backup"))
     backed_up = copy.deepcopy(history.record)
     backed_up.stopped_at = shop.now()
-    # A backup has no sessions, so nobody can ask as the guest after a restore.
+    # A backup has no sessions, so the guest cannot make requests after a restore.
     backed_up.questions = [
         each for each in history.questions() if each["as"] != "guest"
     ]
@@ -122,7 +124,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
 
 
 def keep(shop: Shop, history: History, folder: Path) -> None:
-    """Copy a stopped shop's data folder, then start it to record its answers."""
+    """Copy a stopped shop's data folder, then start it to record its responses."""
     shutil.copytree(shop.cluster.folder / "db", folder / "db")
     history.record.stopped_at = shop.now()
     history.record.questions = history.questions()
@@ -131,7 +133,7 @@ def keep(shop: Shop, history: History, folder: Path) -> None:
 
 
 def write_restored(shop: Shop, record: Record, folder: Path) -> None:
-    """Record what the release answers after it has restored its own backup."""
+    """Record the release's responses after it has restored its own backup."""
     shop.use_release()
     shop.tool("restore", str(folder / "shop.backup"))
     shop.start()

@@ -1,4 +1,4 @@
-"""What staff and customers do in the stored shop, so that it holds everything."""
+"""The actions of staff and customers that give the stored shop every kind of data."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ CONTACT: Final = {
     "note": "Ring twice",
 }
 CYRILLIC_COCO: Final = "\u0441\u043e\u0441\u043e"
-"""This name also takes the Latin "coco", which looks the same."""
+"""Registering this name also reserves the Latin "coco", which looks the same."""
 
 USERS: Final = ("ann", "bob@example.org", CYRILLIC_COCO, "zoë", "clerk", "leaver")
 STAGED_ITEM: Final = {"item": "staged", "name": "Staged", "price": 5, "stock": 6}
 
 
 class History:
-    """Fills a shop, and notes the questions that show what it holds."""
+    """Fills a shop, and collects the requests that read its data back."""
 
     def __init__(self, shop: Shop) -> None:
         self.record = Record(passwords={"operator": OPERATOR_PASSWORD})
@@ -46,7 +46,7 @@ class History:
         """Create items, API tokens, accounts, a guest and a member of staff."""
         record = self.record
         record.log_in(self._shop)
-        # The release skips the orders that precede a receiver's first log entry.
+        # The release skips the orders that precede a subscriber's first log entry.
         eventually(lambda: len(record.waiting(self._shop)) == 4, "four receivers")
         self._add_items()
         for name, rights in (
@@ -112,10 +112,10 @@ class History:
             self._call(user, "add_to_cart", item=item, quantity=2)
 
     def leave_unpaid(self) -> None:
-        """Place an order that expires, and whose event the receivers fail to take."""
+        """Place an order that will expire, and whose notifications cannot be delivered."""
         self._order("ann", "expired")
         self._wait_for_receivers("failing_since")
-        self._repeatable.clear()  # Keys are forgotten after a day.
+        self._repeatable.clear()  # Idempotency keys expire after a day.
 
     def _wait_for_receivers(self, field: str) -> None:
         def reached() -> bool:
@@ -157,7 +157,7 @@ class History:
         self._call(leaver, "delete_account", password=self.record.passwords.pop(leaver))
 
     def leave_loose_ends(self) -> None:
-        """Leave full carts, a refusal, a password reset and half an import."""
+        """Leave full carts, a rejected checkout, a password reset and half an import."""
         self._fill_cart("guest", "shirt-m")
         self._fill_cart("ann", "CH 1042/b", "tea")
         refused = {"expected_total": 1}
@@ -194,13 +194,13 @@ class History:
                 assert line.receive()["error"]["code"] == "timeout"
             self.record.pending.append(self._call(user, "get_cart")["pending"])
             question = {"as": user, "call": "checkout", "args": args, "key": "cut off"}
-            # A repeated checkout waits for its decision, so it is asked first.
+            # A repeated checkout waits for its decision, so it is sent first.
             self._repeatable.insert(0, question)
         assert all(self.record.pending)
         self.record.events += 1
 
     def questions(self) -> list[dict[str, Any]]:
-        """Return requests that change nothing and that show all of the shop."""
+        """Return requests that change nothing and together read the whole shop."""
         calls: list[tuple[str, str, dict[str, Any]]] = [
             ("", "get_inventory", {}),
             ("", "get_item", {"item": "tea"}),

@@ -1,4 +1,4 @@
-"""Questions to the stored shop, with the answers that the release gave."""
+"""Recorded requests to the stored shop, with the responses that the release gave."""
 
 from __future__ import annotations
 
@@ -20,18 +20,18 @@ _SET_WHEN_DECIDED: Final = frozenset({"placed_at", "pay_by"})
 
 
 class Record(msgspec.Struct):
-    """What a test needs to know about the stored data.
+    """The contents of ``record.json``, which describe the stored data.
 
     :ivar stopped_at: the shop's Unix time when the data was saved.
-    :ivar passwords: by username.
-    :ivar sessions: by username; guests and API tokens have entries, too.
+    :ivar passwords: each user's password, by username.
+    :ivar sessions: each user's session token. Guests and API tokens have entries too.
     :ivar orders: the id of an order in each state, by the name of the state.
     :ivar pending: the orders that were undecided when the data was saved.
-    :ivar pictures: the SHA-256 of each, by name.
-    :ivar reset_token: of a password reset for ``ann`` that has not been used.
-    :ivar events: how many order events there are once no order is pending.
-    :ivar questions: requests that change nothing. ``as`` names the user who asks.
-    :ivar answers: one for each question.
+    :ivar pictures: the SHA-256 of each picture, by name.
+    :ivar reset_token: an unused password reset token for ``ann``.
+    :ivar events: the number of order events once no order is pending.
+    :ivar questions: requests that change nothing. ``as`` names the user who sends one.
+    :ivar answers: the response to each of those requests.
     """
 
     stopped_at: int = 0
@@ -66,7 +66,7 @@ class Record(msgspec.Struct):
         return shop.ask(request)
 
     def log_in(self, shop: Shop, *users: str) -> None:
-        """Give these users, by default all who have a password, a new session."""
+        """Log these users in. The default is every user who has a password."""
         for user in users or self.passwords:
             account = {"username": user, "password": self.passwords[user]}
             self.sessions[user] = self.call(shop, "", "login", **account)["session"]
@@ -76,12 +76,12 @@ class Record(msgspec.Struct):
         return list(self.call(shop, "operator", "list_order_events")["events"])
 
     def waiting(self, shop: Shop) -> dict[str, int]:
-        """Return how many events each receiver has yet to take."""
+        """Return the number of undelivered events for each subscriber."""
         receivers = self.call(shop, "operator", "list_receivers")["receivers"]
         return {each["name"]: each["waiting"] for each in receivers}
 
     def current_answers(self, shop: Shop) -> list[dict[str, Any]]:
-        """Ask all questions, once the shop has finished what it was doing."""
+        """Wait for background work to finish, then send all the recorded requests."""
         eventually(lambda: len(self.feed(shop)) >= self.events, "the feed is complete")
         eventually(
             lambda: self.waiting(shop)["webhook:warehouse"] == 0,
@@ -91,7 +91,7 @@ class Record(msgspec.Struct):
         return [self._stable(lasting(answer)) for answer in answers]
 
     def verify(self, shop: Shop, *, restored: bool = False) -> None:
-        """Check that the shop says all that the release said, and has its pictures.
+        """Check that the shop gives the recorded responses and has its pictures.
 
         :param restored: ignore the random prefix that each restore gives to cursors.
         """

@@ -121,7 +121,7 @@ class Shop:
         )
 
     def start(self, *options: str, wrapper: Sequence[str] = ()) -> None:
-        """Start the cluster in one process, and wait until it serves."""
+        """Start the cluster in one process, and wait until it is serving."""
         before = self._times_serving()
         wrapper = [*wrapper, sys.executable, clock.__file__, str(self.now())]
         self.cluster.start("all", *options, wrapper=wrapper)
@@ -151,7 +151,7 @@ class Shop:
         return done.stdout
 
     def ask(self, request: dict[str, Any]) -> dict[str, Any]:
-        """Send a request to the balancer until the answer is final."""
+        """Send a request to the balancer, retrying after transient errors."""
         return ask(self.cluster.balancers[0], request)
 
     def http(self, path: str, session: str = "", picture: bytes | None = None) -> bytes:
@@ -171,7 +171,7 @@ def shop_in(
 ) -> Iterator[Shop]:
     """Configure a shop on replicas, or on a new database of ``server``.
 
-    :param shards: those of the database, if it is to have more than s1.
+    :param shards: the database's shards, if it needs others than s1.
     """
     groups = {"lb": 1, **dict.fromkeys(shards, 0)} if server else GROUPS
     database = f"stored_{uuid4().hex}"

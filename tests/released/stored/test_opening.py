@@ -1,4 +1,4 @@
-"""Today's version opens what release 0.5.0 stored, and gives the same answers."""
+"""Today's code opens what release 0.5.0 stored, and gives the same responses."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def install(shop: Shop, folder: Path) -> Record:
 
 
 def released_tables() -> list[str]:
-    """Ask the release for the names of its state machines' tables."""
+    """Return the names of the release's state machine tables."""
     code = (
         "import json; from cartnet.shop.state import TABLES;"
         " print(json.dumps(list(TABLES)))"
@@ -88,8 +88,11 @@ def test_archive_fills_every_table(stored: Path) -> None:
 
 @pytest.mark.standard
 def test_replica_files(stored: Path, tmp_path: Path) -> None:
-    """The files include a replaced member, a recovered group, a replica that needs a
-    snapshot, and two checkouts that were cut off."""
+    """Old replica files open, and the shop can carry on trading.
+
+    They include a replaced member, a recovered group, a replica that needs a snapshot,
+    and two interrupted checkouts.
+    """
     with shop_in(tmp_path / "shop") as shop:
         record = install(shop, stored / "replicas")
         shop.start()
@@ -106,8 +109,7 @@ def test_replica_files(stored: Path, tmp_path: Path) -> None:
 
 
 def test_replica_files_keep_their_rows(stored: Path, tmp_path: Path) -> None:
-    """Today's version leaves every value that the release leaves, also those that no
-    answer shows."""
+    """Opening old files preserves every stored value, even those no response shows."""
     rows = {}
     for version in ("release", "today"):
         with shop_in(tmp_path / version) as shop:
@@ -143,8 +145,7 @@ def test_postgresql_database(stored: Path, tmp_path: Path, server: Server) -> No
 
 
 def test_backup(stored: Path, empty_shop: Shop) -> None:
-    """After a restore into either engine, the answers are those that the release gives
-    after its own restore."""
+    """An old backup restores into either engine with the release's own results."""
     shop, record = empty_shop, Record.read(stored / "backup")
     shop.set_clock(record.stopped_at)
     shop.tool("restore", str(stored / "backup" / "shop.backup"))
@@ -158,7 +159,7 @@ def test_backup(stored: Path, empty_shop: Shop) -> None:
 
 
 def continue_trading(shop: Shop, record: Record) -> None:
-    """Pick up everything that was left unfinished."""
+    """Complete the import, checkout, orders, webhook and reset that were left open."""
     imported = record.call(shop, "clerk", "import_items", batch="half", parts=1)
     assert imported["added"] == 1
     order = record.call(shop, "guest", "checkout", contact=CONTACT)
@@ -200,7 +201,7 @@ def finish_orders(shop: Shop, record: Record) -> None:
 
 
 def resume_webhook(shop: Shop, record: Record) -> None:
-    """The stopped webhook gets every event, and the working one no old event again."""
+    """Check that a resumed webhook gets every event, and the other no duplicates."""
     books = Receiver(shop.books_port)
     try:
         record.call(shop, "operator", "resume_receiver", name="webhook:books")

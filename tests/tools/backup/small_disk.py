@@ -1,6 +1,6 @@
-"""Runs a tool on a real file system that is full, then on ever more free space.
+"""Runs a command on a full file system, freeing space until it succeeds.
 
-The file system is a tmpfs in a mount namespace of a child process.
+The file system is a tmpfs in a child process's mount namespace.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ TOP: Final = Path(__file__).resolve().parents[3]
 
 
 def refusals(folder: Path, tool: Callable[[], object]) -> list[str]:
-    """Run a tool with more and more space in a folder, until it succeeds.
+    """Run a command with more and more free space in a folder, until it succeeds.
 
-    Each failure must be a :class:`ToolError`, and leave the folder as it was.
+    Each failure must be a :class:`ToolError`, and must leave the folder unchanged.
 
-    :param tool: is pickled for the child process.
+    :param tool: the function to run. It is pickled for the child process.
     :return: the messages of the failures.
     """
     unshare = may_mount()
@@ -51,7 +51,7 @@ def quiet(step: str) -> None:
 
 
 def _contents(folder: Path) -> dict[str, bytes | None]:
-    """Return what a folder holds, but for locks and SQLite's own leftovers."""
+    """Return a folder's contents, ignoring locks and SQLite's temporary files."""
     return {
         str(path): path.read_bytes() if path.is_file() else None
         for path in folder.rglob("*")

@@ -1,4 +1,4 @@
-"""``restore`` and ``recover`` on a full disk: one clear line, and nothing half made."""
+"""On a full disk, ``restore`` and ``recover`` fail cleanly with a one-line error."""
 
 from __future__ import annotations
 

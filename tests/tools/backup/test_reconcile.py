@@ -1,4 +1,4 @@
-"""A recovered group lacks what the others know; a backup and its restore settle it."""
+"""After a recovery loses data, a backup and restore make the groups agree again."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NOW = 2_000
 
 
 def quiet(line: str) -> None:
-    """Nobody looks on."""
+    """Ignore a command's progress."""
 
 
 class LossTests(SynchronousTestCase):
@@ -63,7 +63,7 @@ class LossTests(SynchronousTestCase):
             return file.execute(query).fetchone()[0]
 
     def test_shard(self) -> None:
-        """No new order gets the id of the lost one, whose stock goes back."""
+        """A lost order's stock is returned, and its id is never reused."""
         self.files.add("ann", "s1", "C", None, behind=("s1r0",))
         self.fall_behind("s1r0")
         lost = self.files.checkout("ann", "s1", None)
@@ -81,7 +81,7 @@ class LossTests(SynchronousTestCase):
         self.assertEqual(self.value("s1r0", "SELECT item FROM cart_lines"), "C")
 
     def test_inventory(self) -> None:
-        """Numbers and cursors are not given again; orders stand, even oversold."""
+        """Orders are kept even if oversold, and no number or feed offset is reused."""
         self.groups["it"].propose(SetStock("A", 1))
         self.fall_behind("it0")
         self.groups["it"].propose(SetStock("A", 9))
@@ -98,7 +98,7 @@ class LossTests(SynchronousTestCase):
             1_000 + lost_seconds * 100_000 // 86_400,
         )
         self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
-        # Former members are fenced only by a group of their own id.
+        # The group keeps its id, or it could not fence its former members.
         self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")
         said = self.settle("was not taken")
         self.assertRegex(said, f"{cancelled} .* is cancelled")

@@ -1,4 +1,4 @@
-"""``cartnet recover``, and ``check``, on the files of a shard whose members change."""
+"""Tests for ``cartnet recover`` and ``check`` on the files of one shard."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class FilesCase(SynchronousTestCase):
         self.files.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
 
     def stop(self, *names: str) -> None:
-        """Stop replicas; each has one entry more than the one before."""
+        """Stop replicas in turn, so that each has one more entry than the previous one."""
         for name in names:
             done(self.files.storages.pop(name).close())
             self.files.append(NULL_COMMAND)
@@ -77,7 +77,7 @@ class FilesCase(SynchronousTestCase):
 
 
 class ChoiceTests(FilesCase):
-    """s1r2 has the newest log, s1r0 the oldest."""
+    """Choosing the file to recover from. s1r2 has the newest log, s1r0 the oldest."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -85,7 +85,9 @@ class ChoiceTests(FilesCase):
         self.stop(*GROUP.names)
 
     def test_newest(self) -> None:
-        """Its former file is kept, for its owner alone; the others count no more."""
+        """The newest log is chosen, a private copy is kept, and the rest become
+        learners.
+        """
         before = (self.data / "s1r2.db").read_bytes()
         self.assertIn("start them instead", self.recover())
         self.assertEqual(self.roster("s1r2").learners, ("s1r0", "s1r1"))
@@ -122,7 +124,7 @@ class ChoiceTests(FilesCase):
         self.assertEqual(self.roster("s1r2").voters, ("s1r2",))
 
     def test_set_aside_before_a_restore(self) -> None:
-        """Its log is no newer for being longer: it is taken only by its own name."""
+        """A quarantined file from before a restore is used only if named explicitly."""
         aside = self.data / "s1r2.db.set-aside-1"
         (self.data / "s1r2.db").rename(aside)
         with closing(sqlite.connect(aside)) as connection, connection:
@@ -136,7 +138,7 @@ class ChoiceTests(FilesCase):
         self.assertIn(f"go on from {aside.name}", self.recover(aside.name))
 
     def test_second_recovery_wins(self) -> None:
-        """Even where the clock has not gone on."""
+        """A second recovery gets a higher epoch even if the clock has not advanced."""
         self.recover()
         self.recover("s1r0")
         self.assertEqual(join_marker.read(self.data / "s1r0.db"), NOW_MS + 1)
@@ -171,7 +173,7 @@ class MembersTests(FilesCase):
             self.recover()
 
     def test_missed_an_addition(self) -> None:
-        """That name is not given again, and one that was removed does not return."""
+        """A missed member's name is not reused, and a removed member does not return."""
         self.upgrade()
         self.seat(1, 2)
         self.stop("s1r0", "s1r1")
@@ -182,7 +184,7 @@ class MembersTests(FilesCase):
         self.assertEqual((roster.learners, roster.places), (("s1r2", "s1r3"), 4))
 
     def test_check_counts_voters(self) -> None:
-        """The files of removed replicas may lack what is committed."""
+        """``check`` allows the files of removed replicas to lack committed entries."""
         self.upgrade()
         self.seat(1, 2)
         self.seat(2)

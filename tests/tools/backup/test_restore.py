@@ -1,4 +1,4 @@
-"""A backup, and the shop that comes of it."""
+"""Tests for writing a backup and restoring it."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ NOW = 2_000_000
 
 
 def elsewhere() -> Topology:
-    """The same groups on one other machine, with one replica each."""
+    """Return the same groups on another machine, with one replica each."""
     groups = [
         group_of_addresses(group.name, group.kind, (f"10.0.0.9:{7000 + at}",))
         for at, group in enumerate(topology().groups)
@@ -55,7 +55,7 @@ class RestoringTests(SynchronousTestCase):
     def back_up(
         self, *, credentials: bool = True, shops: bool = False, epoch: int = 0
     ) -> None:
-        """:param shops: Ann orders something once her shard has been copied."""
+        """Write a backup. With ``shops``, Ann orders after her shard has been copied."""
         with written(self.backup) as archive:
             writer = Writer(archive, credentials=credentials)
             writer.epoch = epoch
@@ -66,7 +66,7 @@ class RestoringTests(SynchronousTestCase):
             writer.finish("demo", NOW)
 
     def copy(self, group: Group, writer: Writer) -> None:
-        """Copy a group's tables as its leader hands them out."""
+        """Copy a group's tables in the same way as its leader serves them."""
         storage = self.files.groups[group.name].storages[group.names[0]]
         copies = Copies(storage, Clock())
         taken = copies.take("mine").taken
@@ -93,7 +93,7 @@ class RestoringTests(SynchronousTestCase):
         return str(caught.exception)
 
     def test_whole(self) -> None:
-        """All is there that was: what was pending is decided, and nothing is wrong."""
+        """A restore has all the data, decides pending orders and passes ``check``."""
         self.back_up()
 
         said = self.restore()
@@ -110,7 +110,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertEqual(self.rows("s1r0", "SELECT * FROM sessions"), [])
 
     def test_what_came_between(self) -> None:
-        """An order that only the inventory's copy knows has never been."""
+        """An order that only the inventory's copy knows of is undone."""
         self.back_up(shops=True)
 
         self.assertIn("7 orders", self.restore())
@@ -121,7 +121,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertEqual(stock, 100 - 7 * 2)
 
     def test_events_of_the_last_moment(self) -> None:
-        """Orders of which the inventory had not heard yet reach the feed as well."""
+        """Events that the inventory had not yet been told of reach the order feed."""
         for group in self.files.groups.values():
             group.append(b'{"upgrade":5}')
         for _ in range(3):
@@ -138,7 +138,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertTrue(report.clean, "\n".join(report.lines()))
 
     def test_new_names(self) -> None:
-        """Whatever was lost keeps its names: what comes gets others."""
+        """The feed gets a new name and order numbers skip ahead, so none is reused."""
         self.back_up()
         self.restore()
 
@@ -150,7 +150,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertGreater(numbers, 1_000)
 
     def test_twice(self) -> None:
-        """What is lost after a restore keeps its names, too."""
+        """A second restore does not reuse the ids that followed the first one."""
         self.back_up()
         names = []
         for later in (60, 120):
@@ -171,19 +171,19 @@ class RestoringTests(SynchronousTestCase):
         return int(epoch)
 
     def test_epoch_is_the_time(self) -> None:
-        """So a later restore or recovery outranks this one."""
+        """The epoch is the current time, so a later restore or recovery outranks it."""
         self.back_up()
         self.assertNotIn("clock", self.restore(later=60))
         self.assertEqual(self.epoch() // 1000, NOW + 60)
 
     def test_epoch_exceeds_that_of_the_backup(self) -> None:
-        """The clock was ahead when the former shop was recovered."""
+        """The epoch exceeds the backup's, even if that came from a fast clock."""
         self.back_up(epoch=2_000 * NOW)
         self.restore()
         self.assertGreater(self.epoch(), 2_000 * NOW)
 
     def test_epoch_exceeds_former_marks(self) -> None:
-        """The former shop was recovered after the backup, with a clock ahead."""
+        """The epoch exceeds that of any join marker left in the data folder."""
         self.back_up()
         join_marker.write(self.there.data / "s1r3.db", 2_000 * NOW)
         self.restore()
@@ -194,7 +194,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertIn("dated later than this host's clock", self.restore(later=-3600))
 
     def test_number_of_a_pending_order(self) -> None:
-        """The lost shop may have given the next one to somebody else."""
+        """A pending order is numbered after the gap, since its number may be taken."""
         self.back_up()
         self.restore()
 
@@ -202,7 +202,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertGreater(first, 1_000)
 
     def test_lost_cancellation(self) -> None:
-        """The operator hears of an order that only the inventory knew as cancelled."""
+        """The report names an order that only the inventory knew to be cancelled."""
         inventory = self.files.groups["it"]
         inventory.append(b'{"upgrade":5}')
         with closing(sqlite.connect(self.folder / "here" / "it0.db")) as file:
@@ -213,7 +213,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertIn(f"order {order[0]}-{order[1]} is cancelled again", self.restore())
 
     def test_without_credentials(self) -> None:
-        """No password can be guessed from the file; it is said what that means."""
+        """Without credentials the backup has no password hashes, and restore says so."""
         self.back_up(credentials=False)
 
         with zipfile.ZipFile(self.backup) as archive:
@@ -222,7 +222,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertIn("every customer has to ask for a new one", self.restore())
 
     def test_pictures(self) -> None:
-        """Uploaded pictures are there again, and nothing else that is called so."""
+        """Uploaded pictures are restored."""
         data = b"\x89PNG\r\n\x1a\n and so on"
         name = f"{stem_of(data)}.png"
         (self.folder / name).write_bytes(data)
@@ -238,7 +238,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertEqual((self.there.picture_folder / name).read_bytes(), data)
 
     def test_damaged(self) -> None:
-        """Each part that differs is noticed, and so is an end that is missing."""
+        """A flipped bit in any archive member is detected, and so is truncation."""
         self.back_up()
         whole = self.backup.read_bytes()
         with zipfile.ZipFile(self.backup) as archive:
@@ -253,7 +253,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertIn("no backup", self.refused())
 
     def test_other_groups(self) -> None:
-        """A shard too few would lose its customers."""
+        """A restore fails if the configuration lacks one of the backup's groups."""
         self.back_up()
         self.there = replace(
             self.there, topology=Topology("demo", elsewhere().groups[1:])
@@ -261,7 +261,7 @@ class RestoringTests(SynchronousTestCase):
         self.assertIn("have to be the same", self.refused())
 
     def test_nothing_is_overwritten(self) -> None:
-        """Neither a shop nor a backup."""
+        """Neither an existing shop nor an existing backup is overwritten."""
         self.back_up()
         self.restore()
         with self.assertRaisesRegex(ToolError, "nothing is overwritten"):
@@ -271,7 +271,7 @@ class RestoringTests(SynchronousTestCase):
 
 
 class CopiesTests(SynchronousTestCase):
-    """One copy at a time, for as long as somebody reads it."""
+    """A leader keeps one copy at a time, for as long as it is being read."""
 
     def setUp(self) -> None:
         data = Path(self.mktemp())
@@ -283,7 +283,7 @@ class CopiesTests(SynchronousTestCase):
         self.copies.take("one")
 
     def test_one_after_the_other(self) -> None:
-        """Whoever wants another one waits until the first is read."""
+        """A second copy is rejected until the first has been read."""
         self.assertRaises(Refused, self.copies.take, "two")
         self.copies.read("one", 0)
         self.clock.advance(COPY_DONE_SECONDS)
@@ -293,7 +293,7 @@ class CopiesTests(SynchronousTestCase):
         self.copies.stop()
 
     def test_forgotten(self) -> None:
-        """Who does not go on reading has to begin anew."""
+        """A copy that is not read for too long is discarded."""
         self.clock.advance(COPY_IDLE_SECONDS_MAX - 1)
         self.copies.take("one")
         self.clock.advance(COPY_IDLE_SECONDS_MAX)

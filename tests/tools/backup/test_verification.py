@@ -22,7 +22,7 @@ BACKUP = Path("shop.backup")
 
 @pytest.fixture
 def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ClusterFiles]:
-    """A shop's files, away from the working folder, which has no configuration."""
+    """A shop's files outside the working folder, which has no configuration."""
     for name in ("shop", "work"):
         (tmp_path / name).mkdir()
     monkeypatch.chdir(tmp_path / "work")
@@ -57,7 +57,7 @@ def refusal(capsys: Output) -> str:
 
 
 def test_good(files: ClusterFiles, capsys: Output) -> None:
-    """It says what the backup holds, and leaves nothing behind."""
+    """Verifying prints the backup's contents and leaves no files behind."""
     back_up(files)
 
     assert main(["backup", "--verify", str(BACKUP)]) == 0
