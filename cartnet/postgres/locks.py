@@ -1,8 +1,9 @@
-"""What a command may change, locked in one order: so no two wait for each other.
+"""Row locks for commands, always taken in the same order to prevent deadlocks.
 
-A user's account stands for all that is the user's, orders too, and a token for what its
-program does. Then come items, by id, and at the end the counters: a shard's events, the
-catalogue's revision (:mod:`cartnet.postgres.objects`) and the feed's last place
+The account row is locked first. It protects all of that user's data, including orders;
+an API token's row does the same for its client. Items are locked next, sorted by id.
+The counters come last: a shard's event numbers, the catalogue's revision
+(:mod:`cartnet.postgres.objects`) and the last feed offset
 (:mod:`cartnet.postgres.command_runner`).
 """
 
@@ -112,7 +113,7 @@ _OF_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
 
 
 def lock(tables: Tables, command: AnyCommand) -> None:
-    """Have all other commands wait that may touch the same objects."""
+    """Lock the rows that a command may change, so that conflicting commands wait."""
     cursor = tables.cursor
     match command:
         case (
@@ -147,10 +148,11 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             | ConfirmRefund()
             | ExpireOrder()
         ):
-            # Keys of the staff's have no such row: of two that come at once one fails.
+            # No row protects the idempotency keys of staff. If two commands with the
+            # same key race, one fails on the unique index.
             index = index_in(command.order)
             _lock_account(cursor, _OF_ORDER, index)
-            # Who has ordered may have left.
+            # Lock the order too, because its account may have been deleted.
             cursor.execute(
                 "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
             )
@@ -158,7 +160,7 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             _lock_staff(cursor, command.session)
             lock_items(tables, [command.item])
         case StageItems():
-            pass  # A part is one row, which nobody else writes.
+            pass  # Each part is a single row, which no other command writes.
         case ResetInventory() | ImportItems():
             _lock_staff(cursor, command.session)
             _lock_and_know(tables, "TRUE", [])
@@ -175,17 +177,18 @@ def lock(tables: Tables, command: AnyCommand) -> None:
         case RecordCurrency():
             cursor.execute("SELECT id FROM recorded_currency FOR UPDATE")
         case Found() | NoteAhead():
-            pass  # The group's own row is locked before it is read.
+            pass  # The command runner locks the group's row before it reads it.
         case FinishCheckout() | FinishReturn() | Take() | TakeBack() | PlaceEvents():
             raise AssertionError("these are part of a shard's other commands")
         case AssignShard():
-            pass  # Of two that add the same row, one fails and finds it.
+            # If two commands insert the same row, one fails, retries and finds it.
+            pass
         case _:
             assert_never(command)
 
 
 def lock_items(tables: Tables, items: Iterable[str]) -> None:
-    """Lock items that are about to be sold or changed, and read them."""
+    """Lock the items that are about to be sold or changed, and cache their rows."""
     wanted = sorted(items)
     marks = ", ".join("?" * len(wanted))
     for item in wanted:
@@ -203,7 +206,7 @@ def _lock_and_know(tables: Tables, condition: str, items: list[str]) -> None:
 
 
 def know(tables: Objects, command: AnyCommand) -> None:
-    """Read at once what a command certainly needs, once that is locked."""
+    """Read the rows that a command needs in one round trip. Call this after locking."""
     if not isinstance(command, OrderCommand | ExpireOrder | BeginCheckout):
         _know_objects(tables, command)
         return
@@ -267,6 +270,6 @@ def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> No
 
 
 def _lock_staff(cursor: Cursor, session: str | None) -> None:
-    """The session is the operator's, or a program's token."""
+    """Lock the operator's account or the API token that ``session`` identifies."""
     _lock_account(cursor, _OF_SESSION, session)
     cursor.execute("SELECT name FROM tokens WHERE session = ? FOR UPDATE", (session,))

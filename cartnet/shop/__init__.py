@@ -1,18 +1,24 @@
-"""The shop: one folder for each feature, and the two that put the features together.
+"""The shop: one package for each feature, and two packages that assemble them.
 
 Read in this order::
 
     accounts/       accounts, sessions, passwords and staff rights
     catalogue/      items, stock, and spreadsheet imports
     carts/          shopping carts
-    pricing/        currencies and cart prices
-    checkout/       stock allocation, order totals, and the checkout saga
+    pricing/        currencies, totals, shipping and tax
+    checkout/       stock allocation and the checkout saga
     orders/         orders, fulfilment and the order feed
     notifications/  webhooks and mail
     machines/       the state machines, assembled from the features
-    api/            call definitions, dispatch and routing
+    api/            the call registry, dispatch and routing
 
-The features use the same file names: ``rules.py`` is the pure part of a state machine,
-``handlers.py`` answers calls in the group that has the data, and ``routes.py`` forwards
-them there from a balancer.
+The features use the same file names, where they need them::
+
+    calls.py     the API calls and their arguments
+    commands.py  the commands that go into the replicated log
+    tables.py    the stored rows
+    results.py   the results of commands and queries, and the API's responses
+    rules.py     applies commands to tables; pure and deterministic
+    handlers.py  handles calls in the group that has the data
+    routes.py    forwards calls from a balancer to that group
 """

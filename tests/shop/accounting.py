@@ -1,4 +1,4 @@
-"""The books of an inventory, balanced by SQL of their own."""
+"""A check of stock conservation in SQL, independent of the product's own check."""
 
 from __future__ import annotations
 

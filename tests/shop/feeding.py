@@ -1,4 +1,4 @@
-"""Machines fed with commands, as storage feeds them: two replicas, one log."""
+"""Applies commands directly to a state machine, as storage would, without Raft."""
 
 from __future__ import annotations
 
@@ -30,18 +30,18 @@ from cartnet.shop.machines.results import Answer
 T = TypeVar("T")
 
 START = 1_700_000_000
-"""When the tests' logs begin, in Unix seconds."""
+"""The time at which the tests' logs begin, in Unix seconds."""
 
 
 class Replica:
-    """A machine over a database in memory."""
+    """A state machine on an in-memory database."""
 
     def __init__(self, kind: Kind, version: int = versions.NEWEST) -> None:
         self.machine = machine_for(kind)
         connection = sqlite3.connect(
             ":memory:", isolation_level=None, check_same_thread=False
         )
-        # Whichever thread collects it closes it.
+        # The garbage collector may close the connection on any thread.
         weakref.finalize(self, connection.close)
         self.cursor = connection.cursor()
         create(self.cursor, self.machine.kinds)
@@ -50,13 +50,13 @@ class Replica:
         self._tables.flush()
 
     def apply(self, index: int, payload: bytes) -> Answer:
-        """Apply a command, in a transaction of its own."""
+        """Apply a command, and flush its changes."""
         answer = self.machine.apply(self._tables, index, payload)
         self._tables.flush()
         return answer
 
     def tables(self) -> dict[str, list[tuple[Any, ...]]]:
-        """Return every table's rows, in an order of their own."""
+        """Return the sorted rows of every table."""
         self.cursor.execute("SELECT name FROM sqlite_master WHERE type = 'table'")
         names = sorted(row[0] for row in self.cursor.fetchall())
         return {name: self.rows(name) for name in names}
@@ -67,7 +67,7 @@ class Replica:
 
 
 class Group:
-    """A group of one kind whose log the test writes; ``time`` is the leader's clock."""
+    """A group whose log the test writes. ``time`` is the leader's clock."""
 
     def __init__(
         self, kind: Kind, group_id: str = "feed", version: int = versions.NEWEST
@@ -80,7 +80,7 @@ class Group:
         self.do(Found(group_id))
 
     def do(self, command: Command) -> Answer:
-        """Append a command to the log, apply it; return the answer as it is shown."""
+        """Append a command to the log, apply it, and return its response."""
         self.index += 1
         payload = msgspec.json.encode(Stamped(self.time, command))
         self.log.append((self.index, payload))
@@ -88,7 +88,7 @@ class Group:
         return carts.shown(answer) if isinstance(answer, state.Cart) else answer
 
     def read(self, query: Callable[[Tables], T]) -> T:
-        """Run one of the read functions."""
+        """Run a query against the flushed tables."""
         return query(Tables(self.replica.cursor))
 
     def replay(self) -> Replica:
@@ -99,14 +99,14 @@ class Group:
         return other
 
     def log_in(self, username: str, session: str | None = None) -> str:
-        """Make an account where it is missing, log in, and return the session."""
+        """Create the account if necessary, log in, and return the session."""
         session = session or f"session-of-{username}"
         self.do(CreateAccount(username, f"hash-of-{username}", None))
         self.do(OpenSession(username, f"hash-of-{username}", session))
         return session
 
     def log_in_operator(self) -> str:
-        """Make the operator's account, log in, and return the session."""
+        """Create the operator's account, log in, and return the session."""
         self.do(SetOperatorPassword("hash-of-operator"))
         self.do(OpenSession("operator", "hash-of-operator", "session-of-operator"))
         return "session-of-operator"

@@ -34,9 +34,9 @@ TIMEOUT = 3.0
 
 
 class Sink:
-    """Collects what a watch sends.
+    """Collects the events that a watch sends.
 
-    :ivar room: for so many more events.
+    :ivar room: The number of further events that it accepts before it is not writable.
     """
 
     def __init__(self, room: int = 1_000) -> None:
@@ -57,7 +57,7 @@ class Sink:
 
 
 class Market:
-    """One replica a group, which leads, and a router before them."""
+    """A whole shop in memory: a router in front of groups with one replica each."""
 
     def __init__(
         self, shop: Shop | None = None, receivers: tuple[str, ...] = ()
@@ -127,7 +127,7 @@ class Market:
 
     @property
     def acts(self) -> list[Act]:
-        """What the balancer has given the audit log."""
+        """The audit records that the router has logged."""
         return [event["audit"] for event in self._events if "audit" in event]
 
     def _reach(self, name: str) -> None:
@@ -138,12 +138,14 @@ class Market:
         group.elect(leader)
 
     def run(self, seconds: float) -> None:
-        """Let time pass."""
+        """Advance the clock."""
         for _ in range(round(seconds / 0.05)):
             self.clock.advance(0.05)
 
     def log_in(self, group: str, username: str, password: str = "correct horse") -> str:
-        """Return a session of a group's; users get an account there."""
+        """Log in at a group and return the session. On a shard, create the account
+        first.
+        """
         args = {"username": username, "password": password}
         if group != "it":
             self.wait(self.clients[group].call("create_account", args, resend=True))
@@ -152,9 +154,9 @@ class Market:
         return session
 
     def ask(self, call: str, session: str | None = None, **args: Any) -> Any:
-        """Ask the balancer, and let time pass until it answers.
+        """Send a call to the router, and advance the clock until it responds.
 
-        :raises Refused: as it does.
+        :raises Refused: The call failed.
         """
         key = args.pop("key", None)
         request = Request(1, call, msgspec.Raw(msgspec.json.encode(args)), session, key)
@@ -164,7 +166,7 @@ class Market:
         return msgspec.json.decode(msgspec.json.encode(answer))
 
     def order(self, session: str, item: str = "A", **args: Any) -> Any:
-        """Buy one of an item."""
+        """Buy one unit of an item."""
         self.ask("add_to_cart", session, item=item, quantity=1)
         return self.ask("checkout", session, **args)
 
@@ -180,7 +182,7 @@ class Market:
         assert not self.broken, self.broken
 
     def wait(self, asking: Any) -> Any:
-        """Let time pass until a Deferred has fired; return its result."""
+        """Advance the clock until a Deferred has fired, and return its result."""
         results: list[Any] = []
         asking.addBoth(results.append)
         for _ in range(200):

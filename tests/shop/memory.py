@@ -1,9 +1,8 @@
-"""A group whose log is a list: the real machine on SQLite in memory, one per member.
+"""An in-memory group: a list as the log, and the real state machine on each member.
 
-What a group may do to those who use it can be had by switches: no leader, a leader that
-does not know that it is none, entries that wait or are lost, answers that are lost,
-members that lag. ``tests/shop/test_memory.py`` holds it against the promises of
-:class:`~cartnet.replication.objects.store.Store`.
+Switches inject faults: no leader, a leader that does not know it was replaced, delayed
+or lost entries, lost results and lagging members. ``tests/shop/test_memory.py`` checks
+that it keeps the contract of :class:`~cartnet.replication.objects.store.Store`.
 """
 
 from __future__ import annotations
@@ -54,11 +53,12 @@ def counting_bytes() -> Callable[[int], bytes]:
 
 
 def memory_seams(clock: Clock, token_bytes: Callable[[int], bytes]) -> Seams:
-    """Return an outside world without network, disk or threads."""
+    """Return an environment without network, disk or threads."""
     return Seams(
         clock=cast(Any, clock),
         uptime=clock,
-        # A year ahead of the log's time, which alone counts for sessions and keys.
+        # The wall clock is a year ahead, to show that sessions and keys use only log
+        # time.
         wall=lambda: EPOCH + clock.seconds() + 366 * 86_400,
         crowded=lambda: False,
         random=Random(7),
@@ -70,12 +70,12 @@ def memory_seams(clock: Clock, token_bytes: Callable[[int], bytes]) -> Seams:
 
 
 def quiet() -> Logger:
-    """Return a logger that nobody reads."""
+    """Return a logger that discards its events."""
     return Logger(observer=LogPublisher())
 
 
 class FastHasher:
-    """A hash that is as bad as it is fast."""
+    """A fast, insecure password hasher for tests."""
 
     dummy_password = "nobody's password"
     dummy = f"fast$00${hashlib.sha256(b'00' + dummy_password.encode()).hexdigest()}"
@@ -96,7 +96,7 @@ class FastHasher:
 
 @dataclass
 class _Waiting:
-    """A proposal that its log has not decided yet."""
+    """A proposal that is not committed yet."""
 
     member: MemoryLog
     payload: bytes
@@ -105,12 +105,13 @@ class _Waiting:
 
 @dataclass
 class MemoryGroup:
-    """A group whose entries are committed at once, or when the test says so.
+    """A group that commits entries at once, or when the test releases them.
 
-    :ivar leader: the name of the member that leads, or ``None``.
-    :ivar holds: while true, proposals wait for :meth:`commit` or :meth:`lose`.
-    :ivar answers_lost: so many of the next proposals are applied and answered never.
-    :ivar version: that it speaks (:mod:`cartnet.base.versions`).
+    :ivar leader: The name of the leader, or None.
+    :ivar holds: While true, proposals wait for :meth:`commit` or :meth:`lose`.
+    :ivar answers_lost: The number of upcoming proposals that are applied but never get
+        their result.
+    :ivar version: Its format version; see :mod:`cartnet.base.versions`.
     """
 
     name: str
@@ -130,9 +131,9 @@ class MemoryGroup:
         self.members = {name: MemoryLog(self, name) for name in self.group.names}
 
     def elect(self, name: str | None, *, unnoticed: bool = False) -> None:
-        """Have another member lead, or none.
+        """Make a member the leader, or leave the group without one.
 
-        ``unnoticed``: the former leader has not heard of it yet.
+        With ``unnoticed``, the previous leader still believes that it leads.
         """
         former = None if self.leader is None else self.members[self.leader]
         self.leader = name
@@ -148,14 +149,14 @@ class MemoryGroup:
             leader.begin()
 
     def commit(self, count: int | None = None) -> None:
-        """Commit proposals that wait, oldest first."""
+        """Commit the waiting proposals, oldest first."""
         ready = self.waiting[:count]
         del self.waiting[: len(ready)]
         for proposal in ready:
             self._decide(proposal)
 
     def lose(self) -> None:
-        """Forget the proposals that wait: another leader's entries came instead."""
+        """Drop the waiting proposals, as if another leader had overwritten them."""
         lost, self.waiting = self.waiting, []
         for proposal in lost:
             if not proposal.answer.called:
@@ -164,7 +165,7 @@ class MemoryGroup:
     def propose(self, member: MemoryLog, command: Command) -> Deferred[Answer]:
         if self.leader != member.name:
             if member.deluded:
-                # It goes to a member that believes to lead, and into no log.
+                # The member wrongly believes that it leads, so the entry never commits.
                 return fail(Refused("unavailable", "not done"))
             return fail(self.not_leader())
         payload = msgspec.json.encode(Stamped(member.now(), command))
@@ -182,7 +183,7 @@ class MemoryGroup:
         return Refused("not_leader", "ask the leader", {"leader": leader})
 
     def query(self, query: Callable[[Tables], T]) -> T:
-        """Read what has been committed."""
+        """Run a query against the committed state."""
         names = [name for name, log in self.members.items() if not log.lagging]
         return query(Tables(self.members[names[0]].cursor))
 
@@ -207,11 +208,11 @@ class MemoryGroup:
 
 
 class MemoryLog:
-    """A member of a :class:`MemoryGroup`, as its calls see it.
+    """A member of a :class:`MemoryGroup`. It implements ``Store``.
 
-    :ivar lagging: while true, nothing new is applied here.
-    :ivar reads_hang: while true, reads wait for a disk, and in vain.
-    :ivar deluded: whether it believes to lead and does not.
+    :ivar lagging: While true, it applies no new entries.
+    :ivar reads_hang: While true, reads never complete.
+    :ivar is_stale_leader: Whether it wrongly believes that it is the leader.
     """
 
     settles = False
@@ -230,7 +231,7 @@ class MemoryLog:
         connection = sqlite3.connect(
             ":memory:", isolation_level=None, check_same_thread=False
         )
-        # Whichever thread collects it closes it.
+        # The garbage collector may close the connection on any thread.
         weakref.finalize(self, connection.close)
         self.cursor: Any = connection.cursor()
         self._tables = Tables(self.cursor)
@@ -258,7 +259,7 @@ class MemoryLog:
         return EPOCH + int(self.memory.clock.seconds())
 
     def ahead(self, seconds: int) -> None:
-        """There is no operator here."""
+        """Do nothing, because this fake reports no status."""
 
     def propose(self, command: Command) -> Deferred[Answer]:
         return self.memory.propose(self, command)
@@ -277,7 +278,7 @@ class MemoryLog:
         return execute(query, Tables(self.cursor))
 
     def catch_up(self) -> Answer | None:
-        """Apply what has been committed; return the last entry's answer."""
+        """Apply all committed entries, and return the last one's result."""
         self.lagging = False
         answer = None
         while self._index < len(self.memory.entries):
@@ -297,7 +298,7 @@ class MemoryLog:
             calls.led()
 
     def notice(self) -> None:
-        """Hear that another leads."""
+        """Learn that another member is the leader, and step down."""
         self.deluded = False
         for calls in self.calls:
             calls.deposed()

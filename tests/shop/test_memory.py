@@ -13,14 +13,13 @@ from tests.shop.memory import MemoryGroup
 
 
 class MemoryLogTests(SynchronousTestCase):
-    """The tests' log keeps what a log promises, so that tests on it mean something."""
+    """The in-memory group keeps the ``Store`` contract that other tests rely on."""
 
     def setUp(self) -> None:
         self.group = MemoryGroup("it", "inventory", Clock())
         self.leader, self.follower, _ = self.group.members.values()
 
     def test_without_a_leader(self) -> None:
-        """Nothing is done, nothing but stale reads is answered."""
         refused = self.failureResultOf(self.leader.propose(Found(group_id="x")))
 
         self.assertEqual(refused.value.code, "not_leader")
@@ -30,7 +29,6 @@ class MemoryLogTests(SynchronousTestCase):
         self.assertIsNone(self.leader.leader)
 
     def test_applied_everywhere(self) -> None:
-        """What the leader answers, all have applied and every later read sees."""
         self.group.elect("it0")
 
         answer = self.successResultOf(self.leader.propose(Found(group_id="x")))
@@ -42,7 +40,6 @@ class MemoryLogTests(SynchronousTestCase):
             self.assertEqual(self.successResultOf(reading), "x")
 
     def test_followers_say_who_leads(self) -> None:
-        """A follower proposes nothing and confirms no read, but names the leader."""
         self.group.elect("it0")
 
         for failed in (
@@ -54,7 +51,6 @@ class MemoryLogTests(SynchronousTestCase):
             self.assertEqual(refused.details, {"leader": "127.0.0.1:5005"})
 
     def test_a_former_leader_does_nothing(self) -> None:
-        """Who was deposed without noticing can neither write nor read what is true."""
         self.group.elect("it0")
         self.group.elect("it1", unnoticed=True)
 
@@ -64,7 +60,6 @@ class MemoryLogTests(SynchronousTestCase):
         self.assertIsNone(self.group.query(group_id))
 
     def test_answers_come_when_decided(self) -> None:
-        """A proposal is answered once it is applied, or certainly will not be."""
         self.group.elect("it0")
         self.successResultOf(self.leader.propose(Found(group_id="x")))
         self.group.holds = True
@@ -84,7 +79,6 @@ class MemoryLogTests(SynchronousTestCase):
         self.assertEqual(item.stock, 1)
 
     def test_laggards(self) -> None:
-        """A member that lags shows the past, until it applies what it missed."""
         self.group.elect("it0")
         self.follower.lagging = True
         self.leader.propose(Found(group_id="x"))

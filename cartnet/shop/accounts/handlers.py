@@ -1,4 +1,4 @@
-"""Accounts, as a shard answers for them; and the operator's, as the inventory does."""
+"""Handlers for the account calls of customers (in a shard) and of the operator."""
 
 from __future__ import annotations
 
@@ -41,21 +41,22 @@ if TYPE_CHECKING:
     from cartnet.shop.machines.state import Account
 
 GUEST_LETTERS: Final = 16
-"""Of a guest's name, so that no two are the same."""
+"""The number of random letters in a guest's name, enough to make it unique."""
 
 _A: Final = ord("a")
 
 MailLink: TypeAlias = "Callable[[str, str, str], None]"
-"""Has a link to a new password mailed: to an address, for a username."""
+"""Mails a password reset link. The arguments are email address, username and link."""
 
 
 class OwnAccount:
-    """What both kinds of accounts have.
+    """The account calls that customers and the operator have in common.
 
-    :ivar answering: who has these methods; it is made of them.
-    :ivar logins: who knows passwords; made of that, too.
-    :ivar public: the methods for everybody who has a session here.
-    :ivar internal: those for balancers alone.
+    :ivar dispatcher: Set by the owner after construction, because the dispatcher is
+        built from these handlers.
+    :ivar logins: Verifies and hashes passwords. It is also set after construction.
+    :ivar public: The handlers that any client may call, by call name.
+    :ivar internal: The handlers that only balancers may call, by call name.
     """
 
     answering: Answering
@@ -69,9 +70,10 @@ class OwnAccount:
         self.internal: Mapping[str, Method] = {"change_password": self._change_password}
 
     async def account(self, asked: Asked) -> Account:
-        """Return whose session it is, or whom the staff means.
+        """Return the session's account or, in a staff call, the account named by
+        ``user``.
 
-        :raises Refused: ``unauthenticated``, or ``not_found``.
+        :raises Refused: ``unauthenticated`` or ``not_found``.
         """
         if getattr(asked.args, "by", None) is None:
             user = self.answering.user(asked)
@@ -96,7 +98,9 @@ class OwnAccount:
         )
 
     async def _change_password(self, asked: Asked) -> object:
-        """Set another password; where it is that already, the answer was lost."""
+        """Change the password. If the new one is already set, treat the call as a
+        retry.
+        """
         account, args = await self.account(asked), asked.args
         if is_guest(account.username):
             raise Refused("forbidden", "a guest has no password: create an account")
@@ -120,10 +124,10 @@ class OwnAccount:
 
 
 class AccountCalls(OwnAccount):
-    """What shoppers' accounts have besides."""
+    """The account calls of a shard, which has customers' accounts."""
 
     def __init__(self, seams: Seams, shop: Shop, mail_link: MailLink | None) -> None:
-        """:param mail_link: None where the shop sends no mail."""
+        """:param mail_link: None if the shop sends no mail."""
         super().__init__()
         self._token_bytes = seams.token_bytes
         self._shop = shop
@@ -146,7 +150,7 @@ class AccountCalls(OwnAccount):
             "revoke_resets": self._revoke_resets,
         }
 
-    # --- Made ------------------------------------------------------------------------
+    # --- Creating accounts -----------------------------------------------------------
 
     async def _create(self, asked: Asked) -> object:
         username, key = asked.args.username, asked.request.key
@@ -185,9 +189,10 @@ class AccountCalls(OwnAccount):
         return None if session is None else hashed(session)
 
     def _email(self, asked: Asked) -> str | None:
-        """Return where a new account gets its mail, if that is known.
+        """Return the email address for a new account, or None if it has none.
 
-        :raises Refused: ``unavailable`` before all replicas can apply it.
+        :raises Refused: ``unavailable`` if the address or the username needs a newer
+            format version.
         """
         username, email = asked.args.username, asked.args.email
         if self.answering.store.version >= versions.DESCRIBED:
@@ -201,11 +206,11 @@ class AccountCalls(OwnAccount):
         )
 
     async def _recognise(self, asked: Asked, exists: AccountExists) -> None:
-        """Let the account's creator find out that it succeeded; refuse all others."""
+        """Accept a retry by the account's creator, and reject everyone else."""
         if not exists.same_key:
             raise Refused("username_taken", "This username is taken: choose another.")
-        # No password is compared by way of the key: neither it nor a fast hash of it
-        # may be in the log. Its slow hash is there, and tells whether it is the same.
+        # The password is not stored with the key, because neither it nor a fast hash of
+        # it may enter the log. Compare it with the account's slow hash instead.
         password = asked.args.password
         if not await self.logins.prove(asked, exists.password_hash, password):
             raise Refused(
@@ -214,8 +219,7 @@ class AccountCalls(OwnAccount):
             )
 
     async def _create_guest(self, asked: Asked) -> object:
-        """Open a session that needs no account; one whose answer is lost ends by
-        itself, and nothing is left of it."""
+        """Open a guest session. An unused one expires and leaves no data."""
         letters = [chr(_A + each % 26) for each in self._token_bytes(GUEST_LETTERS)]
         username = GUEST + "".join(letters)
         drawn = self._token_bytes(TOKEN_BYTES)
@@ -223,10 +227,10 @@ class AccountCalls(OwnAccount):
         await self.answering.propose(OpenGuest(username, hashed(token)), asked.deadline)
         return {"session": token, "user": username}
 
-    # --- Changed and forgotten -------------------------------------------------------
+    # --- Changing and deleting accounts ----------------------------------------------
 
     async def _change(self, asked: Asked) -> object:
-        # Whoever gets an account's mail can have its password.
+        # The email address can reset the password, so changing it needs the password.
         account = await self._own_or_staffs(asked)
         command = ChangeAccount(account.username, asked.args.email)
         return await self.answering.propose(command, asked.deadline)
@@ -235,8 +239,8 @@ class AccountCalls(OwnAccount):
         if asked.args.by is None:
             username = (await self._own_or_staffs(asked)).username
         else:
-            # Orders may be all that is left of a guest; and of an account that was
-            # there a moment ago nothing is, where the answer was lost.
+            # Do not look the account up. A guest may have only orders left, and a retry
+            # finds the account already deleted.
             username = asked.args.user
         while True:
             answer = await self.answering.propose(
@@ -247,7 +251,9 @@ class AccountCalls(OwnAccount):
                 return {}
 
     async def _own_or_staffs(self, asked: Asked) -> Account:
-        """Return an account to change; its own user has to know the password."""
+        """Return the account to change. Its owner must give the password; staff need
+        not.
+        """
         account, args = await self.account(asked), asked.args
         if args.by is not None or is_guest(account.username):
             return account
@@ -258,12 +264,12 @@ class AccountCalls(OwnAccount):
         await self.logins.prove_own(asked, account, args.password)
         return account
 
-    # --- A password that is forgotten ------------------------------------------------
+    # --- Password resets -------------------------------------------------------------
 
     async def _request_reset(self, asked: Asked) -> object:
-        """Mail a link where there is such an account and an address.
+        """Mail a reset link if the account exists and has an email address.
 
-        Neither the answer nor the time that it takes tells whether there is.
+        Neither the response nor its timing reveals whether the account exists.
         """
         if self._mail_link is None:
             raise Refused(
@@ -274,9 +280,10 @@ class AccountCalls(OwnAccount):
         try:
             self._mails.admit(username)
         except Refused:
-            return {}  # Enough are on their way.
+            return {}  # Enough mails were sent recently; do not reveal that.
         token = await self._allow_reset(asked, username)
-        # Read afterwards: a later change of address revokes the token.
+        # Read the address after storing the token, so that a later change of address
+        # revokes the token.
         account = await self.answering.read_now(
             asked, lambda tables: accounts.find(tables, username)
         )
@@ -329,7 +336,7 @@ class AccountCalls(OwnAccount):
             )
             await self.answering.propose(command, asked.deadline)
             return {}
-        # Where it is that already, the answer to the same call was lost.
+        # The token is used up. If the new password is already set, this is a retry.
         known = None if account is None else account.password_hash
         if not await self.logins.prove(asked, known, args.password):
             shard_rules.RESET_UNKNOWN.raise_()

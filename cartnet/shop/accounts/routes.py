@@ -1,4 +1,4 @@
-"""Accounts and their sessions, as a balancer serves them."""
+"""A balancer's routes for account and session calls."""
 
 from __future__ import annotations
 
@@ -39,11 +39,10 @@ _SHOPPER: Final = msgspec.json.Decoder(Shopper)
 
 
 class AccountRoutes:
-    """Finds the shard that a username lives on, and says who of the staff asks.
+    """Routes account calls to the username's shard, and checks staff rights.
 
-    :ivar methods: by call.
-
-    :param located: looks a username up in this balancer's own directory.
+    :ivar methods: The handlers, by call name.
+    :param located: Looks a username up in this balancer's own copy of the directory.
     """
 
     def __init__(
@@ -94,7 +93,7 @@ class AccountRoutes:
         if not self._shop.guests:
             raise Refused("forbidden", "this shop sells to accounts: create one")
         _admit(self._guests, asked)
-        # Any shard will do, and a session whose token nobody got does no harm.
+        # Any shard will do. Retrying is safe, because an unused session is harmless.
         home = self._home_of_nobody(self._routing.new_key())
         return await self._routing.shards.home(home).call(
             "create_guest", {}, resend=True, deadline=asked.deadline
@@ -110,16 +109,17 @@ class AccountRoutes:
             "login",
             _addressed(asked),
             session=asked.request.session,
-            resend=True,  # A session whose token nobody got does no harm.
+            resend=True,  # An extra session that nobody uses is harmless.
             deadline=asked.deadline,
         )
         return msgspec.json.decode(answer)
 
     async def _shard_of(self, username: str, deadline: float) -> Client:
-        """Return the shard that a name lives on, or one that treats it as if it did.
+        """Return the username's shard, or a stand-in shard for an unknown username.
 
-        An unknown name costs a shard's verification too, and always the same shard's,
-        which counts its failures: it must look like a wrong password.
+        An unknown name must look like a wrong password. It therefore also costs a
+        password verification, always on the same shard, which counts its failed
+        attempts.
         """
         home = await self._homes.locate(username, deadline)
         return self._routing.shards.home(home or self._home_of_nobody(username))
@@ -129,7 +129,8 @@ class AccountRoutes:
         return names[zlib.crc32(username.encode()) % len(names)]
 
     async def _logout(self, asked: Asked) -> object:
-        # A key for the client's sake: refused after an unknown outcome is unknown.
+        # Send it as a write, with a key. A rejection that follows an attempt with an
+        # unknown outcome is then reported as unknown too.
         group = self._routing.group_of(asked.request)
         await self._routing.forward(asked, group, write=True)
         return {}
@@ -139,22 +140,22 @@ class AccountRoutes:
         return {"rights": staff.rights}
 
     async def _reset(self, asked: Asked) -> object:
-        """Have a link mailed, or take one, whether there is such an account or not."""
+        """Forward a password reset call without revealing if the account exists."""
         _admit(self._resets, asked)
         shard = await self._shard_of(asked.args.username, asked.deadline)
         return await shard.call(
             asked.request.call, _addressed(asked), resend=True, deadline=asked.deadline
         )
 
-    # --- Accounts that there are -----------------------------------------------------
+    # --- Existing accounts -----------------------------------------------------------
 
     async def _own(self, asked: Asked) -> object:
-        """Have the group do it that knows the session."""
+        """Forward the request to the group that issued the session."""
         group = self._routing.group_of(asked.request)
         return await self._routing.forward(asked, group, _addressed(asked), write=True)
 
     async def pass_on(self, asked: Asked) -> object:
-        """Do it to whoever asks, or to the one whom the staff names."""
+        """Forward a call about the caller's account, or one that staff name."""
         user, call, session = asked.args.user, asked.request.call, asked.request.session
         if user is None and call in ("get_account", "end_sessions"):
             return await self._own(asked)
@@ -174,7 +175,8 @@ class AccountRoutes:
         shard, found = await self.look_up(user, asked.deadline)
         args["user"] = found.user
         if call != "get_account":
-            # Who can have a password set can do all that its user may.
+            # Staff could take this account over, so it must not have rights that they
+            # lack.
             rights = await self._rights.of(found, asked.deadline)
             if not set(rights) <= set(staff.rights):
                 FORBIDDEN.raise_()
@@ -183,7 +185,7 @@ class AccountRoutes:
         return await shard.call(call, args, resend=True, deadline=asked.deadline)
 
     async def _leave(self, asked: Asked, user: str) -> object:
-        """Delete whoever asks; where they are gone by now, the answer was lost."""
+        """Delete the caller's account. A retry that finds it gone succeeds."""
         try:
             return await self._own(asked)
         except Refused as refused:
@@ -199,7 +201,7 @@ class AccountRoutes:
         raise ended
 
     async def look_up(self, user: str, deadline: float) -> tuple[Client, Shopper]:
-        """Return an account, and the shard that has it.
+        """Return the shard that holds an account, and the account.
 
         :raises Refused: ``not_found``.
         """
@@ -216,7 +218,9 @@ class AccountRoutes:
         return shard, _SHOPPER.decode(answer)
 
     async def _of_guest(self, asked: Asked, args: dict[str, Any]) -> object:
-        """Ask all shards: no directory has guests."""
+        """Send a call about a guest to all shards, because guests are not in the
+        directory.
+        """
         answer: object = None
         for shard in self._routing.shards.values():
             try:
@@ -249,7 +253,7 @@ def _refuse_staffs(rights: tuple[str, ...]) -> None:
 
 
 def _addressed(asked: Asked) -> dict[str, Any]:
-    """The arguments, and whose address they come from, if that says anything."""
+    """Return the call's arguments, with the client's address if the call takes one."""
     plain: dict[str, Any] = msgspec.to_builtins(asked.args)
     address = subscriber(asked.caller.address)
     if address and hasattr(asked.args, "address"):

@@ -1,4 +1,4 @@
-"""What the inventory answers about those who may do more than shop."""
+"""The inventory's handlers for API tokens and staff rights."""
 
 from __future__ import annotations
 
@@ -17,13 +17,14 @@ if TYPE_CHECKING:
 
 
 class StaffCalls:
-    """Knows programs' tokens, and shoppers' rights.
+    """Handles the calls that manage and look up API tokens and staff rights.
 
-    :ivar internal: the methods, which are for the cluster's processes alone.
+    :ivar internal: The handlers, by call name. Only the cluster's processes may call
+        them.
     """
 
     answering: Answering
-    """Who has these methods; it is made of them."""
+    """Set by the owner after construction, because it is built from these handlers."""
 
     def __init__(self) -> None:
         self.internal: Mapping[str, Method] = {
@@ -52,7 +53,7 @@ class StaffCalls:
     async def _for_operator(
         self, asked: Asked, query: Callable[[Tables, int], object]
     ) -> object:
-        """Tell the operator alone; the query gets the log's time."""
+        """Run a query, passing it the log time, if the caller is the operator."""
         session, now = self.answering.session(asked), self.answering.store.now()
 
         def checked(tables: Tables) -> object:

@@ -1,5 +1,4 @@
-"""What the staff does besides orders, items and customers: who may do what, and who
-gets the feed."""
+"""A balancer's routes for staff rights, API tokens and order feed subscribers."""
 
 from __future__ import annotations
 
@@ -27,11 +26,10 @@ if TYPE_CHECKING:
 
 
 class StaffRoutes:
-    """Passes it on to the inventory, which itself knows its operator.
+    """Forwards administrative calls to the inventory.
 
-    :ivar methods: by call.
-
-    :param accounts: finds shoppers who are to be staff.
+    :ivar methods: The handlers, by call name.
+    :param accounts: Looks up the accounts that are to get rights.
     """
 
     def __init__(
@@ -47,7 +45,7 @@ class StaffRoutes:
         }
 
     async def _put_staff(self, asked: Asked) -> object:
-        """Give rights to a shopper; take them away from whatever name has them."""
+        """Set a user's rights. Granting rights needs an existing account."""
         group, args = self._routing.operators_group(asked.request), asked.args
         named = {"user": args.user, "rights": args.rights}
         if not args.rights:
@@ -57,12 +55,15 @@ class StaffRoutes:
         shard, found = await self._accounts.look_up(args.user, asked.deadline)
         named |= {"user": found.user, "created_at": found.created_at}
         answer = await self._routing.forward(asked, group, named, write=True)
-        # After the grant, staff with fewer rights cannot create another link.
+        # Revoke after the grant, when staff with fewer rights can no longer create a
+        # link.
         await _revoke_resets(shard, found.user, asked.deadline)
         return answer
 
     async def pass_on(self, asked: Asked) -> object:
-        """Ask for whoever has the right: the inventory takes a balancer's word."""
+        """Check the caller's right, then forward the call. The inventory trusts this
+        check.
+        """
         request = asked.request
         right = CALLS[request.call].right
         assert right is not None, "staff needs one for each of these"
@@ -72,8 +73,11 @@ class StaffRoutes:
         )
 
     async def _create_token(self, asked: Asked) -> object:
-        """Make a token, of which the inventory gets a hash: nobody is told it again but
-        who repeats the call with its key."""
+        """Create an API token, and send only its hash to the inventory.
+
+        With an idempotency key the token is derived from the request, so a retry
+        returns the same token.
+        """
         group, request = self._routing.operators_group(asked.request), asked.request
         made = self._token_bytes(TOKEN_BYTES)
         if request.key is not None:

@@ -1,4 +1,4 @@
-"""The admin line's commands, for it, the console and the documentation."""
+"""The admin commands, as listed by the admin line, the console and the docs."""
 
 from __future__ import annotations
 
@@ -6,17 +6,19 @@ from dataclasses import dataclass
 from typing import Final
 
 RUN_REPLICA: Final = "twistd -n --pidfile= cartnet --replica"
-"""What replies tell a person to type on a host, with a replica's name behind it."""
+"""The shell command that starts a replica; replies append the replica's name."""
 
 
 @dataclass(frozen=True)
 class Verb:
-    """A command, with its line of ``help``.
+    """The definition of one admin command.
 
-    :ivar note: what the documentation says besides.
-    :ivar changes: whether it can change anything.
-    :ivar past: where it is done to one replica, and by consoles too: its past tense.
-    :ivar event: what a console's timeline calls that, if otherwise.
+    :ivar description: Its line in the output of ``help``.
+    :ivar note: Further text for the documentation.
+    :ivar is_write: Whether it can change anything.
+    :ivar past_tense: Set only for commands that act on one replica, which the console
+        also offers.
+    :ivar event: Its name in the console's timeline, if that is not ``past_tense``.
     """
 
     usage: str
@@ -124,4 +126,4 @@ _ALL: Final = (
 VERBS: Final = {verb.usage.split()[0]: verb for verb in _ALL}
 
 CONTROLS: Final = tuple(name for name, verb in VERBS.items() if verb.past)
-"""Those that are done to one replica."""
+"""The names of the commands that act on one replica."""

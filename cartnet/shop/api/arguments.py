@@ -1,7 +1,7 @@
-"""The arguments of every call, and what is right for each.
+"""The base class and helpers for call arguments, and the cluster calls' arguments.
 
-Where a call is a command of a log, they follow from that (:func:`of`). What a struct
-holds has been checked for form, never against state.
+If a call maps directly to a command, :func:`arguments_for` derives its arguments from
+that command. Decoding validates types and bounds, but never looks at the shop's state.
 """
 
 from __future__ import annotations
@@ -84,9 +84,9 @@ __all__ = ["OPERATOR", "Arguments", "canonical_username", "described", "told_to"
 class Arguments(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """The base of every call's arguments.
+    """Base class of every call's arguments.
 
-    :cvar logged_as: what the log is given, of fields of the same names.
+    :cvar command_type: The command that is built from the fields of the same names.
     """
 
     logged_as: ClassVar[type[commands.KeyedCommand] | None] = None
@@ -97,10 +97,10 @@ class Nothing(Arguments, frozen=True):
 
 
 class Credentials(Arguments, frozen=True):
-    """The username is in its canonical form.
+    """A username in canonical form, and a password.
 
-    ``address`` comes from balancers alone: whose it is that asked them, so that
-    guessing can be told from logging in.
+    Only balancers may set ``address``. It is the client's address, which is used to
+    throttle password guessing.
     """
 
     username: Username
@@ -112,7 +112,9 @@ class Credentials(Arguments, frozen=True):
 
 
 class CreateAccount(Credentials, frozen=True):
-    """With ``keep_orders`` and a guest's session, the guest's orders move along."""
+    """With ``keep_orders`` and a guest's session, the guest's orders move to the
+    account.
+    """
 
     email: Email | None = None
     keep_orders: Flag = False
@@ -123,7 +125,8 @@ class CreateAccount(Credentials, frozen=True):
             raise ValueError(f"username must not be {OPERATOR}, which is reserved")
         _check_email("email", self.email)
         if self.email is None and not typed.isascii() and is_address(typed):
-            # A username can serve as the address, but folding turns ß into ss.
+            # Keep the username as typed for the email address, because case folding
+            # turns ß into ss.
             msgspec.structs.force_setattr(self, "email", typed)
 
 
@@ -132,7 +135,7 @@ class Login(Credentials, frozen=True):
 
 
 class ChangePassword(Arguments, frozen=True):
-    """``address`` as in :class:`Credentials`."""
+    """Only balancers may set ``address``, which is the client's address."""
 
     password: Password
     new_password: Password
@@ -140,15 +143,18 @@ class ChangePassword(Arguments, frozen=True):
 
 
 class OfAccount(Arguments, frozen=True):
-    """One's own account, or for staff the one of ``user``; ``by`` comes from balancers
-    alone, here as in what follows: who of the staff asks them."""
+    """Selects the caller's own account or, for staff, the account of ``user``.
+
+    Only balancers may set ``by``. It names the staff member whose rights they have
+    checked.
+    """
 
     user: Line | None = None
     by: Line | None = None
 
 
 class DeleteAccount(OfAccount, frozen=True):
-    """Whoever changes or deletes their own account says its ``password``."""
+    """Users must give their ``password`` to change or delete their own account."""
 
     password: Password | None = None
     address: Host | None = None
@@ -162,7 +168,7 @@ class ChangeAccount(DeleteAccount, frozen=True, kw_only=True):
 
 
 class RequestReset(Arguments, frozen=True):
-    """``address`` as in :class:`Credentials`."""
+    """Only balancers may set ``address``, which is the client's address."""
 
     username: Username
     address: Host | None = None
@@ -172,7 +178,7 @@ class RequestReset(Arguments, frozen=True):
 
 
 class ResetPassword(RequestReset, frozen=True, kw_only=True):
-    """``reset_token`` is the end of the link that was sent."""
+    """``reset_token`` is the last path segment of the reset link."""
 
     reset_token: LinkSecret
     password: Password
@@ -184,7 +190,7 @@ class CreateReset(Arguments, frozen=True):
 
 
 class GetInventory(Arguments, frozen=True):
-    """``all`` is for staff, here as in what follows: hidden items are there, too."""
+    """``all`` includes hidden items, and needs the right ``catalogue``."""
 
     all: Flag = False
 
@@ -213,7 +219,7 @@ class ViewOrder(GetOrder, frozen=True):
 
 
 class FindOrders(Arguments, frozen=True):
-    """``refund`` asks for those that have to be paid back."""
+    """Search filters. ``refund`` selects the orders for which a refund is due."""
 
     status: OrderStatus | None = None
     delivery: Delivery | None = None
@@ -246,7 +252,7 @@ class MailOfOrder(Arguments, frozen=True):
 
 
 class ListItems(Arguments, frozen=True):
-    """All items after one, by id, with their descriptions."""
+    """Selects the page of items whose ids come after ``after``."""
 
     after: ItemId | None = None
     by: Line | None = None
@@ -256,7 +262,7 @@ class Cancel(Arguments, frozen=True):
     id: RequestId
 
 
-# --- Those that follow from commands -------------------------------------------------
+# --- Arguments derived from commands ---------------------------------------------
 
 FORMS: Final[Mapping[str, Any]] = {
     "item": ItemId,
@@ -286,9 +292,10 @@ FORMS: Final[Mapping[str, Any]] = {
     **dict.fromkeys(("index", "finished", "events"), Index),
     **dict.fromkeys(("hidden", "restock", "replace", "check", "numbered"), Flag),
 }
-"""The form of a command's field, by its name.
+"""The validated type of each command field, by field name.
 
-Commands have plain types: what a log holds stays readable when a bound changes.
+Commands themselves have plain types, so that old log entries stay readable when a limit
+changes.
 """
 
 
@@ -298,14 +305,16 @@ def of(
     defaults: Mapping[str, object] | None = None,
     **forms: Any,
 ) -> type[Arguments]:
-    """Make the arguments of a command; what may be null there may be left out here.
+    """Derive an arguments class from a command. Nullable fields become optional.
 
-    Where the command notes unknown items they have ``unchecked``, from balancers alone:
-    their copy of the catalogue lacks an item, so that the inventory is to be asked.
+    A command's ``unknown_item`` or ``unknown_items`` becomes the flag ``unchecked``. A
+    balancer sets it when an item is missing from its catalogue cache, so that the shard
+    checks with the inventory.
 
-    :param check: raises ValueError, with a sentence for people, where they do not fit.
-    :param defaults: of fields that have none in the log.
-    :param forms: of fields that :data:`FORMS` lacks, or has otherwise.
+    :param check: Validates the whole struct, and raises ValueError with a message for
+        the caller.
+    :param defaults: Defaults for fields that have none in the command.
+    :param field_types: Types that add to or override :data:`FIELD_TYPES`.
     """
     required: list[tuple[str, Any]] = []
     optional: list[tuple[str, Any, object]] = []
@@ -349,13 +358,14 @@ def _check_change(change: Any) -> None:
 
 
 class _Lines(msgspec.Struct, array_like=True):
-    """A struct, since msgspec would work any other type out anew for each order."""
+    """A wrapper struct, because msgspec caches type analysis only for structs."""
 
     lines: list[tuple[ItemId, Quantity]]
 
 
 def _check_lines(take: Any) -> None:
-    # The machine takes these for granted: it would stop on every replica.
+    # The state machine asserts these conditions, so a violation would stop every
+    # replica.
     if not 1 <= len(take.lines) <= CART_LINES_MAX:
         raise ValueError(f"lines must be 1 to {CART_LINES_MAX}")
     if len({line.item for line in take.lines}) != len(take.lines):
@@ -406,11 +416,11 @@ RemoveToken = of(inventory_commands.RemoveToken, name=TokenName)
 Take = of(inventory_commands.Take, _check_lines, lines=tuple[TakeLine, ...], tax=Total)
 
 
-# --- Between replicas only -----------------------------------------------------------
+# --- Calls between replicas ------------------------------------------------------
 
 
 class Locate(Arguments, frozen=True):
-    """Where does ``username`` live? The directory answers ``{shard}`` or null."""
+    """Looks up the shard of ``username``. The response's ``shard`` may be null."""
 
     username: Username
 
@@ -419,7 +429,7 @@ class Locate(Arguments, frozen=True):
 
 
 class Assign(Locate, frozen=True):
-    """Give ``username`` a home where it has none: ``{shard}``."""
+    """Assigns ``username`` to a shard unless it has one. Responds with ``shard``."""
 
     preferred_shard: GroupName | None = None
 
@@ -433,21 +443,21 @@ class FindItem(Arguments, frozen=True):
 
 
 class FindStaff(Arguments, frozen=True):
-    """What may a user do who is no operator, and whose account was made then?"""
+    """Identifies an account by name and creation time, to look up its rights."""
 
     user: Username
     created_at: Instant
 
 
 class ListPlaces(Arguments, frozen=True):
-    """Which events have the places after one?"""
+    """Selects the feed offsets after the cursor ``after``."""
 
     after: Cursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
 
 
 class ListEvents(Arguments, frozen=True):
-    """A shard's events with numbers above one, up to another."""
+    """Selects a shard's events with the numbers ``after + 1`` to ``through``."""
 
     group_id: GroupId
     after: Index
@@ -456,7 +466,7 @@ class ListEvents(Arguments, frozen=True):
 
 
 class TakeCopy(Arguments, frozen=True):
-    """Begin a copy of the group's tables, or ask whether it is made."""
+    """Starts a copy of the group's tables, or polls whether that copy is ready."""
 
     copy: Hash
 
@@ -466,13 +476,13 @@ class ReadCopy(TakeCopy, frozen=True):
 
 
 class RemoveReplica(Arguments, frozen=True):
-    """Take a member out of the group."""
+    """Removes the replica ``name`` from the group."""
 
     name: ReplicaName
 
 
 class AddReplica(Arguments, frozen=True):
-    """Make a replica a member of the group, under the next name."""
+    """Adds a replica to the group. ``name`` must be the group's next unused name."""
 
     name: ReplicaName
     address: ReplicaAddress
@@ -481,8 +491,8 @@ class AddReplica(Arguments, frozen=True):
 class Supervise(Arguments, frozen=True):
     """A command for the supervisor of the process that runs this replica.
 
-    :ivar target: who is to lead, for ``transfer``.
-    :ivar lines: how many of the last lines of its log, for ``log``.
+    :ivar target: For ``transfer``, the replica that is to become leader.
+    :ivar lines: For ``log``, the number of lines to return.
     """
 
     command: Word
@@ -491,7 +501,7 @@ class Supervise(Arguments, frozen=True):
     lines: LogLines = LOG_LINES_DEFAULT
 
 
-# --- At the console only -------------------------------------------------------------
+# --- Calls that only the console serves ------------------------------------------
 
 
 class ControlReplica(Arguments, frozen=True):
@@ -500,7 +510,7 @@ class ControlReplica(Arguments, frozen=True):
 
 
 class Transfer(Arguments, frozen=True):
-    """Have ``to`` lead its group."""
+    """Transfers the leadership of ``group`` to the replica ``to``."""
 
     group: GroupName
     to: ReplicaName
@@ -523,7 +533,7 @@ class GetLog(Arguments, frozen=True):
 
 
 TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "created_at"})
-"""The arguments that need a proven hello."""
+"""The arguments that only callers who have proved the cluster secret may send."""
 
 TRUSTED_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
@@ -531,14 +541,15 @@ TRUSTED_SINCE: Final[Mapping[str, int]] = {
     **dict.fromkeys(("keep_orders", "preferred_shard", "shard", "with_access_keys"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }
-"""Those that an older process need not get, each with the first version that takes it.
+"""The arguments that may be omitted for an older peer, with their first version.
 
-Any other is refused there: an order is not to be sold without its ``shipping``.
+Other new arguments are sent regardless, and the older peer rejects them. For example,
+an order must fail rather than be sold without its ``shipping``.
 """
 
 
 def told_to(version: int, args: Any) -> Any:
-    """Leave out of arguments what a process that speaks ``version`` would refuse."""
+    """Remove the omittable arguments that a peer on format ``version`` would reject."""
     if not isinstance(args, dict) or version >= max(TRUSTED_SINCE.values()):
         return args
     return {name: args[name] for name in args if TRUSTED_SINCE.get(name, 0) <= version}
@@ -566,7 +577,7 @@ def _check_email(name: str, address: str | None) -> None:
 
 
 def fields_of(form: Any) -> dict[str, Any]:
-    """The forms of an object's fields; nothing where a form is no object's."""
+    """Return the types of an object type's fields, or ``{}`` for any other type."""
     for part in get_args(form):
         if isinstance(part, type) and issubclass(part, Arguments):
             return {each.name: each.type for each in msgspec.structs.fields(part)}
@@ -576,7 +587,7 @@ def fields_of(form: Any) -> dict[str, Any]:
 
 
 def described(form: Any) -> str:
-    """Say what is right; the outermost description in a form counts."""
+    """Return the description of a field type's valid values. The outermost one wins."""
     for meta in getattr(form, "__metadata__", ()):
         if meta.description is not None:
             return str(meta.description)

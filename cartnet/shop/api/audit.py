@@ -1,4 +1,4 @@
-"""Which calls the audit log has, and what it says of them."""
+"""Selects the calls that go into the audit log, and the details recorded for each."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ _OF_CUSTOMERS: Final = _BY_NAME | {
     "end_sessions",
     "delete_account",
 }
-"""What anybody may do to an account of their own; staff names a ``user``."""
+"""The calls that customers may make on their own account. Staff add a ``user``."""
 
 AUDITED: Final = (
     STAFF_WRITES
@@ -53,17 +53,17 @@ _SHOWN: Final = frozenset(
     {"item", "name", "batch", "order", "delivery", "user", "username", "rights"}
     | {"replica", "command", "group", "to"}
 )
-"""The arguments that are kept besides numbers: any other may be somebody's secret."""
+"""The non-numeric arguments that are safe to log. Any other could hold a secret."""
 
 NOT_SHOWN: Final = "(not shown)"
 _SESSION_DIGITS: Final = 8
 
 
 class Audit:
-    """Logs an act for each call of the methods that it wraps; no call waits for that.
+    """Wraps handlers to write an audit record for each call, without delaying the call.
 
-    What staff has done always gets its line. What anybody can cause has a ration, or it
-    would wash that out.
+    Successful staff actions are always logged. Records that anyone can cause are rate
+    limited, so that a flood cannot push staff actions out of the log.
     """
 
     def __init__(self, users: Users, clock: IReactorTime, logger: Logger) -> None:
@@ -79,20 +79,20 @@ class Audit:
     def around(
         self, methods: Mapping[str, Method], calls: Collection[str] = AUDITED
     ) -> dict[str, Method]:
-        """Return all methods, with those of ``calls`` audited."""
+        """Return ``methods`` with the handlers of ``calls`` wrapped for auditing."""
         return {
             name: partial(self.do, method) if name in calls else method
             for name, method in methods.items()
         }
 
     async def do(self, method: Method, asked: Asked) -> object:
-        """Have a method answer, and log what came of it."""
+        """Call a handler, and log the outcome."""
         token = asked.request.session
         learning = None
         if asked.request.call in _BY_NAME:
             token = None
         else:
-            # First, since the call may end the session.
+            # Look the user up first, because the call may end the session.
             learning = Deferred.fromCoroutine(self._users.learn(asked))
         outcome = "internal"
         try:
@@ -115,15 +115,16 @@ class Audit:
                 learning.addCallback(lambda _: self.note(asked, token, outcome))
 
     def note(self, asked: Asked, token: str | None, outcome: str) -> None:
-        """Log what came of a request of the session ``token``."""
+        """Log the outcome of a request that was made with the session ``token``."""
         call, who, args = asked.request.call, self._users.known(token), _shown(asked)
         is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and who is not None)
         of_staff = call not in _OF_CUSTOMERS or "user" in args or who == OPERATOR
         if outcome != "ok":
-            # The call may have ended before anybody has looked at the caller's rights.
+            # The call may have failed before the caller's rights were checked.
             of_staff = of_staff and self._is_staff(token)
         elif call == "cancel_order":
-            # Later ones change nothing, and succeed for the order's customer too.
+            # Only the first cancellation counts as a staff action. Repeats change
+            # nothing, and also succeed for the order's customer.
             of_staff = args["order"] not in self._cancelled
             _remember(self._cancelled, args["order"], AUDIT_CANCELLATIONS_MAX)
         elif of_staff and token is not None:
@@ -136,7 +137,8 @@ class Audit:
                 return
         is_account = outcome == "ok" and call != "request_reset"
         if not is_account and args.get("username", OPERATOR) != OPERATOR:
-            args["username"] = NOT_SHOWN  # People type passwords there.
+            # Users sometimes type a password as their username.
+            args["username"] = NOT_SHOWN
         session = token and hashed(token)[:_SESSION_DIGITS]
         address = asked.caller.address or None
         act = Act(who, address, call, outcome, args, session, self._left_out)
@@ -144,7 +146,9 @@ class Audit:
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
     def _is_staff(self, token: str | None) -> bool:
-        """Whether a session is the operator's, a program's, or has acted as staff."""
+        """Return whether a session is the operator's, an API token, or has acted as
+        staff.
+        """
         return token is not None and (
             token.startswith(f"{INVENTORY}.") or hashed(token) in self._staff
         )
@@ -157,7 +161,7 @@ def _remember(newest: OrderedDict[str, None], key: str, count_max: int) -> None:
 
 
 def _shown(asked: Asked) -> dict[str, Any]:
-    """The arguments that were given; their forms bound them."""
+    """Return the given arguments with secrets masked. Validation bounds their size."""
     return {
         name: value if name in _SHOWN or isinstance(value, int) else NOT_SHOWN
         for name, value in msgspec.structs.asdict(asked.args).items()

@@ -1,4 +1,4 @@
-"""What the definition of a call says, and how arguments are held against it."""
+"""The definition of an API call, and the validation of its arguments."""
 
 from __future__ import annotations
 
@@ -22,14 +22,22 @@ from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.inventory_commands import TakeLine
 
 Asker = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
-"""Who may ask: shoppers have carts; staff is the operator, and whoever has a token with
-the right for the call; a user is a shopper or staff; and a replica any process that has
-proved the cluster's secret."""
+"""The callers who may make a call.
+
+A ``shopper`` is a customer or guest, and has a cart. ``staff`` is the operator, or any
+account or API token that has the call's right. A ``user`` is either of these. A
+``replica`` is any process that has proved the cluster secret.
+"""
 
 Via = Literal["session", "account", "order", "catalogue", "inventory"]
-"""To whom a balancer passes a call on: the group that gave the session out; the shard
-of the account that ``user`` names, or of the ``order``; the inventory, which is told
-who changes the catalogue; or the inventory, which takes the balancer's word."""
+"""The way in which a balancer forwards a call.
+
+- ``session``: to the group that issued the session.
+- ``account``: to the shard of the account named by ``user``.
+- ``order``: to the shard of the order named by ``order``.
+- ``catalogue``: to the inventory, with the identity of the staff member.
+- ``inventory``: to the inventory, after the balancer has checked the caller's right.
+"""
 
 _SECRET_FIELDS: Final = frozenset(
     {"password", "new_password", "reset_token", "access_key"}
@@ -38,19 +46,21 @@ _SECRET_FIELDS: Final = frozenset(
 
 @dataclass(eq=False)
 class Call:
-    """One call: what the line protocol, HTTP, WebSockets and all groups know of it.
+    """The definition of one call, shared by the line protocol, HTTP and WebSockets.
 
-    :ivar arguments: their struct.
-    :ivar asker: who may ask.
-    :ivar does: for the documentation; its first sentence is a summary.
-    :ivar answer: its struct; None where it is ``{}``.
-    :ivar http: method, path and, if it creates something, status. ``{id=order}`` is the
-        argument ``order``; those not in the path are a GET's query, or else the body.
-    :ivar refusals: error codes of its own, besides those that any call may give.
-    :ivar via: None where a balancer has code of its own for it, or does not serve it.
-    :ivar reads: it changes nothing, and its answer may be ``stale``.
-    :ivar large: its answer may fill a line.
-    :ivar right: what staff needs for it.
+    :ivar arguments: The struct type of its arguments.
+    :ivar access: The callers who may make the call.
+    :ivar description: Text for the documentation. The first sentence is the summary.
+    :ivar response: The struct type of its response; None if the response is ``{}``.
+    :ivar http: The HTTP method, the path and, if it is not 200, the success status. In
+        a path, ``{id=order}`` stands for the argument ``order``. Other arguments go in
+        the query of a GET, or else in the body.
+    :ivar errors: Its error codes, in addition to those that any call can return.
+    :ivar via: The generic route at a balancer; None if the call has a route of its own,
+        or balancers do not serve it.
+    :ivar is_read: Whether it changes nothing and allows a ``stale`` response.
+    :ivar is_large: Whether its response can approach the maximum line size.
+    :ivar right: The right that staff need for it.
     """
 
     name: str
@@ -79,7 +89,7 @@ class Call:
         self._kept = [name for name in fields_kept if name in self._forms]
 
     def decode(self, line: bytes, *, trusted: bool) -> Arguments:
-        """Check arguments: quickly, else exactly.
+        """Decode and validate arguments, with a fast path for well-formed input.
 
         :raises Refused: ``bad_request``.
         """
@@ -89,7 +99,7 @@ class Call:
             except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
                 pass
             else:
-                # As many colons as fields are present: no key stands twice.
+                # If there is exactly one colon per decoded field, no key is duplicated.
                 colons = line.count(COLON)
                 if colons == self._required_count:
                     return decoded
@@ -101,12 +111,14 @@ class Call:
     def commanded(
         self, session: str | None, key: str | None, args: Arguments
     ) -> KeyedCommand:
-        """Make what the log is given; ``session`` is as the log knows it."""
+        """Build the call's command. ``session`` is the hash of the session token."""
         assert self.command is not None, "others say themselves what to do"
         return self.command(session, key, *[getattr(args, name) for name in self._kept])
 
     def _present_count(self, decoded: Any) -> int:
-        """How many fields were certainly present, those of lines included."""
+        """Return a lower bound on the number of JSON keys, including those of order
+        lines.
+        """
         count = self._required_count
         for name, default in self._optional.items():
             count += getattr(decoded, name) != default
@@ -133,7 +145,8 @@ class Call:
         try:
             return msgspec.convert(given, self.arguments)
         except msgspec.ValidationError as error:
-            # Only the struct's own checks are left, and they speak to people.
+            # Only the struct's own checks can fail here, and their messages are for
+            # callers.
             raise Refused("bad_request", str(error)) from None
 
     def _complaint(self, given: dict[str, Any], forms: dict[str, Any]) -> str | None:
@@ -155,7 +168,7 @@ class Call:
 
 
 def _wrong(name: str, value: Any, form: Any) -> str:
-    """Say what would be right: of an object that is wrong, in the first such field."""
+    """Describe an invalid value. For an object, describe its first invalid field."""
     if isinstance(value, dict) and (inner := fields_of(form)):
         for field in value:
             if field not in inner:
@@ -170,5 +183,5 @@ def _wrong(name: str, value: Any, form: Any) -> str:
 
 
 def by_name(*calls: Call) -> dict[str, Call]:
-    """Make a table of calls."""
+    """Return the calls in a dictionary keyed by name."""
     return {call.name: call for call in calls}

@@ -1,8 +1,8 @@
-"""New arguments, offered before anybody sends them.
+"""Tells clients which of the newer arguments they can use during an upgrade.
 
-Processes are upgraded one by one, and an older release refuses an argument that it does
-not know. So an answer says which new ones are taken by now, by all processes that the
-next call may come to.
+Processes are upgraded one at a time, and an older release rejects unknown arguments. A
+response therefore lists the newer arguments that every process on the next call's path
+accepts.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from functools import cache
 from typing import Final
 
 CHECKOUT: Final = {"version": 3, "contact": 4}
-"""The arguments that ``checkout`` has got since release 0.1.0, each with the version
-that a group has to speak for it."""
+"""The arguments added to ``checkout`` after release 0.1.0, with their format versions.
+"""
 
 
 @cache
 def of_checkout(version: int) -> tuple[str, ...]:
-    """Return those that a group takes which speaks ``version``."""
+    """Return the newer ``checkout`` arguments that a group on ``version`` accepts."""
     return tuple(name for name, since in CHECKOUT.items() if since <= version)

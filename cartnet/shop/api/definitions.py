@@ -1,7 +1,7 @@
-"""Every call, defined once: its name, its arguments, who may ask, what comes back.
+"""The registry of all calls, assembled from each feature's ``calls.py``.
 
-The line protocol, HTTP with its description, WebSockets, the router, the logs and the
-tables of the documentation all go by this.
+The line protocol, HTTP, OpenAPI, WebSockets, the router and the tables in the
+documentation all use these definitions.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ SHOPPING: Final = by_name(
         refusals=("unauthenticated", "rate_limited"),
     ),
     Call("logout", arguments.Nothing, "user", "Log out", http="DELETE /session"),
-    # A browser without a session may ask, and hears that it has none.
+    # Open to anyone, so that a browser can find out that it has no session.
     Call(
         "whoami",
         arguments.Nothing,
@@ -613,16 +613,17 @@ STAFF_WRITES: Final = frozenset(
 
 
 def writes_via(via: Via) -> list[str]:
-    """Name the calls that come this way, and are a command of the log as they are."""
+    """Return the calls that are routed by ``via`` and map directly to a command."""
     return [name for name, call in CALLS.items() if call.via == via and call.command]
 
 
 def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
-    """Check a call's arguments.
+    """Decode and validate a call's arguments.
 
-    :param trusted: whether the caller proved the cluster's secret.
-    :raises Refused: ``bad_request``, with a sentence that names the argument, what was
-        wrong and what would be right; ``forbidden`` for a replica's call.
+    :param trusted: Whether the caller has proved the cluster secret.
+    :raises Refused: ``bad_request``, with a message that names the invalid argument and
+        its valid values; or ``forbidden`` if an untrusted caller makes an internal
+        call.
     """
     found = CALLS.get(call)
     if found is None:

@@ -1,4 +1,4 @@
-"""What a balancer answers: homes out of its group's log, and the shop to everyone."""
+"""A balancer's handlers: the username directory, and the router for all other calls."""
 
 from __future__ import annotations
 
@@ -34,9 +34,10 @@ if TYPE_CHECKING:
 
 
 def located_by(store: Store, clock: IReactorTime) -> Located:
-    """Look usernames up in what this replica has applied, for its router.
+    """Return a function that looks usernames up in this replica's possibly stale state.
 
-    Raises :class:`~cartnet.base.errors.Refused` where its file does not answer soon.
+    The function raises :class:`~cartnet.base.errors.Refused` if the read takes too
+    long.
     """
 
     async def located(username: str) -> str | None:
@@ -53,13 +54,13 @@ def _late() -> Refused:
 
 
 class DirectoryCalls:
-    """Answers ``locate`` and ``assign`` from the log, and passes the rest on.
+    """Handles the directory's calls, and passes all other calls to the router.
 
-    The shop API is served whatever this replica's Raft role; ``locate`` and ``assign``
-    by the leader, to other balancers alone.
+    A balancer serves the shop API in any Raft role. Only the leader serves the
+    directory's calls, and only to the cluster's own processes.
 
-    :param shards: the names that a new user's home is drawn from.
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param shards: The names of the shards to which new users can be assigned.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -93,24 +94,26 @@ class DirectoryCalls:
         )
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; fail with :class:`~cartnet.base.errors.Refused`."""
+        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        failures.
+        """
         if request.call in self._internal:
             return self._answering.answer(request, caller)
         return self._router.call(request, caller)
 
     def led(self) -> None:
-        """See that the group has an id."""
+        """Start the leader's tasks."""
         self._duties.led()
 
     def deposed(self) -> None:
-        """Leave that to the next leader."""
+        """Stop the leader's tasks."""
         self._duties.deposed()
 
     def applied(self, index: int) -> None:
-        """Nobody waits for the directory to change."""
+        """Do nothing, because the directory has no subscribers."""
 
     def stop(self) -> None:
-        """Stop what is under way."""
+        """Cancel all requests, watches and tasks."""
         self.deposed()
         self._answering.stop()
         self._router.stop()
@@ -134,8 +137,8 @@ class DirectoryCalls:
                 "bad_request",
                 "a username is of a-z 0-9 . _ - before the cluster's upgrade has ended",
             )
-        # Drawn here, not in the machine; where the name has a home already the answer
-        # is that one.
+        # Choose at random here, because the state machine must be deterministic. If the
+        # name already has a shard, the result names that shard instead.
         shard = asked.args.preferred_shard
         if shard not in self._shards:
             shard = self._random.choice(self._shards)

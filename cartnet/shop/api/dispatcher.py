@@ -1,4 +1,4 @@
-"""What the calls of every kind of group have in common: dispatch, bounds, sessions."""
+"""Request dispatch, and the helpers that the handlers of all groups share."""
 
 from __future__ import annotations
 
@@ -38,10 +38,10 @@ T = TypeVar("T")
 
 
 class Answering:
-    """Decodes a request's arguments and has its method answer it, in bounded time.
+    """Decodes a request's arguments, sets its deadline and calls its handler.
 
-    :param broken: told of a failure that must not be: the replica is to stop.
-    :param idle_minutes: after which a session ends that nobody uses, if any.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
+    :param idle_minutes: The idle timeout of sessions, or None if there is none.
     """
 
     def __init__(
@@ -70,17 +70,20 @@ class Answering:
         self.idleness = Idleness(store, seams.clock, idle_minutes)
         self._methods = self.idleness.around({**public, **audited, **internal})
         self._internal = frozenset(internal)
-        # In the order in which they came; a dict, since sets have none.
+        # A dict serves as an ordered set, so that cancellation order is deterministic.
         self._in_hand: dict[Deferred[object], None] = {}
         self._stopped = False
 
     def answer(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; fail with :class:`~cartnet.base.errors.Refused`."""
+        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        failures.
+        """
         try:
             answer = self._begin(request, caller)
         except Exception:
             answer = fail()
-        # What only waits for the store needs no coroutine, and is what is asked most.
+        # The most frequent handlers return a Deferred, to avoid the cost of a
+        # coroutine.
         if type(answer) is not Deferred:
             answer = Deferred.fromCoroutine(answer)
         if not answer.called:
@@ -89,7 +92,7 @@ class Answering:
         return done
 
     def stop(self) -> None:
-        """Give up what is in hand: whether it has been done is not known here."""
+        """Cancel the requests in flight. Their outcome is unknown to their callers."""
         self._stopped = True
         for answer in list(self._in_hand):
             answer.cancel()
@@ -112,7 +115,7 @@ class Answering:
         return method(Asked(request, caller, args, deadline))
 
     def _audited(self, method: Method, asked: Asked) -> Awaitable[object]:
-        """Audit who comes past the balancers; those have done so for all others."""
+        """Audit direct callers only. Balancers audit the calls that they forward."""
         return method(asked) if asked.caller.trusted else self._audit.do(method, asked)
 
     async def _whose(self, asked: Asked) -> str:
@@ -127,17 +130,18 @@ class Answering:
             self._broken(failure)
         return failure
 
-    # --- The log ---------------------------------------------------------------------
+    # --- Writes and reads ------------------------------------------------------------
 
     def command(self, asked: Asked, session: str | None) -> KeyedCommand:
-        """Make what the log is given of a call, as its definition says."""
+        """Build the command that the call's definition specifies."""
         request = asked.request
         return CALLS[request.call].commanded(session, request.key, asked.args)
 
     async def propose(self, command: Command, deadline: float) -> Answer:
-        """Have the log apply a command; raise what it refused.
+        """Propose a command and return its result.
 
-        Late is ``timeout``: it may be applied all the same.
+        :raises Refused: The command's rejection, or ``timeout`` at the deadline. After
+            a timeout the command may still be applied.
         """
         if command.since > self.store.version:
             # A follower of an older release could not apply it.
@@ -154,16 +158,16 @@ class Answering:
         return answer
 
     async def read(self, asked: Asked, query: Callable[[Tables], T]) -> T:
-        """Read as the request permits: what is true now, or stale."""
+        """Run a query. The read is linearizable unless the request allows ``stale``."""
         reading = self.store.read(query, stale=asked.request.stale)
         return await self.until(asked.deadline, reading, _not_read)
 
     async def read_now(self, asked: Asked, query: Callable[[Tables], T]) -> T:
-        """Read what is true now, whatever the request permits."""
+        """Run a linearizable query, even if the request allows ``stale``."""
         return await self.until(asked.deadline, self.store.read(query), _not_read)
 
     async def shown(self, asked: Asked, query: Callable[[Tables], T]) -> object:
-        """Read an answer, and mark it where it may be stale."""
+        """Run a query for a response, and mark the response if it may be stale."""
         answer = await self.read(asked, query)
         if not asked.request.stale:
             return answer
@@ -173,16 +177,17 @@ class Answering:
     def until(
         self, deadline: float, waited: Deferred[T], late: Callable[[], Refused]
     ) -> Deferred[T]:
-        """Wait for a Deferred until the deadline, then fail as ``late()``."""
+        """Wait for a Deferred. At the deadline, fail with ``timeout_error()``."""
         clock = self.seams.clock
         return within(clock, deadline - clock.seconds(), waited, late)
 
     # --- Sessions --------------------------------------------------------------------
 
     def session(self, asked: Asked) -> str:
-        """Return what the log knows the request's session by.
+        """Return the hash of the request's session token.
 
-        :raises Refused: ``unauthenticated`` without one, or with another group's.
+        :raises Refused: ``unauthenticated`` if there is no token, or another group
+            issued it.
         """
         token = asked.request.session
         if token is None or token.partition(".")[0] != self.store.group.name:
@@ -190,7 +195,7 @@ class Answering:
         return hashed(token)
 
     def user(self, asked: Asked) -> Callable[[Tables], str]:
-        """Make a query for the session's user; it raises ``unauthenticated``."""
+        """Return a query for the session's user. It raises ``unauthenticated``."""
         session = self.session(asked)
         now = self.store.now()
 

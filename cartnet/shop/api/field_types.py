@@ -1,7 +1,6 @@
-"""The forms of the values in requests: one type each, which says what would be right.
+"""The types of request values, with their limits and descriptions.
 
-A ``description`` ends the sentence "NAME must be ..."; bounds are those of
-:mod:`cartnet.base.limits`.
+Each ``description`` completes the error message "NAME must be ...".
 """
 
 from __future__ import annotations
@@ -40,7 +39,7 @@ from cartnet.shop.accounts.staff_rules import RIGHTS, Right
 from cartnet.shop.api.admin_commands import CONTROLS
 
 OPERATOR: Final = "operator"
-"""The operator's username; nobody can create it."""
+"""The operator's username, which is reserved."""
 
 RequestId = Annotated[
     Annotated[int, Meta(ge=-INTEGER_MAX, le=INTEGER_MAX)]
@@ -66,7 +65,7 @@ Key = Annotated[
 ItemId = Annotated[
     str,
     Meta(
-        # As article numbers stand on labels, blanks and slashes within them.
+        # Allow inner spaces and slashes, which are common in article numbers.
         pattern=r"\A[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\x9f]*[^\x00-\x20\x7f-\xa0])?\Z",
         max_length=ITEM_ID_CHARACTERS_MAX,
         description=f"1 to {ITEM_ID_CHARACTERS_MAX} characters without control"
@@ -325,7 +324,7 @@ Flag = Annotated[bool, Meta(description="true or false")]
 
 
 def has_form(value: object, form: object) -> bool:
-    """Whether a value is of one of these forms."""
+    """Return whether a value is valid for one of these field types."""
     try:
         msgspec.convert(value, form)
     except msgspec.ValidationError:

@@ -1,4 +1,4 @@
-"""The groups as a balancer reaches them: whose session it is, and how to ask them."""
+"""Finds the group that issued a session, and forwards requests to groups."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ KEY_BYTES: Final = 16
 
 
 class Routing:
-    """Has the group do a request that it concerns.
+    """Forwards requests from a balancer to the other groups.
 
-    :ivar inventory: it has the operator's sessions, and programs' tokens.
-    :ivar shards: by name; each has its users' sessions.
-
-    :param groups: a client for each group of the topology, by its name.
+    :ivar inventory: The client of the inventory, which has the operator's sessions and
+        the API tokens.
+    :ivar shards: The clients of the shards, by name. Each has its own users' sessions.
+    :param groups: A client for each group of the topology, by name.
     """
 
     def __init__(
@@ -46,9 +46,9 @@ class Routing:
         self._token_bytes = seams.token_bytes
 
     def group_of(self, request: Request) -> Client:
-        """Return the group that gave the session's token out, which its prefix names.
+        """Return the group that issued the session, which the token's prefix names.
 
-        :raises Refused: ``unauthenticated`` where none has.
+        :raises Refused: ``unauthenticated`` if there is no token, or it names no group.
         """
         if request.session is None:
             raise Refused("unauthenticated", "log in first: this call needs a session")
@@ -61,10 +61,10 @@ class Routing:
         return group
 
     def shard_of(self, request: Request) -> Client:
-        """Return the shard that gave the session out.
+        """Return the shard that issued the session.
 
-        :raises Refused: ``unauthenticated`` where none has; ``forbidden`` where it is
-            the operator's.
+        :raises Refused: ``unauthenticated`` if the token names no group, or
+            ``forbidden`` if the inventory issued it.
         """
         group = self.group_of(request)
         if group is self.inventory:
@@ -72,7 +72,7 @@ class Routing:
         return group
 
     def operators_group(self, request: Request) -> Client:
-        """Return the inventory, or refuse a session that it has not given out."""
+        """Return the inventory if it issued the session, or else raise an error."""
         if self.group_of(request) is not self.inventory:
             raise Refused("forbidden", "this is for the operator")
         return self.inventory
@@ -80,9 +80,11 @@ class Routing:
     def forward(
         self, asked: Asked, group: Client, args: Any = None, *, write: bool = False
     ) -> Deferred[msgspec.Raw]:
-        """Have a group do the request itself, as often as it takes to be sure."""
+        """Forward a request to a group, and retry until it responds or the deadline
+        passes.
+        """
         request = asked.request
-        # A write without a key gets one, so that it can be sent again (S6).
+        # Every write needs an idempotency key, so that retrying it is safe (S6).
         key = (request.key or self.new_key()) if write else None
         return group.call(
             request.call,
@@ -95,7 +97,11 @@ class Routing:
         )
 
     def vouch(self, asked: Asked, group: Client, by: str) -> Deferred[msgspec.Raw]:
-        """Have a group do it for ``by``, of the staff, whose session is elsewhere."""
+        """Forward a request on behalf of the staff member ``by``, without a session.
+
+        The caller must have checked the rights, because the group does not know the
+        session.
+        """
         return group.call(
             asked.request.call,
             {**msgspec.to_builtins(asked.args), "by": by},
@@ -105,5 +111,5 @@ class Routing:
         )
 
     def new_key(self) -> str:
-        """Draw an idempotency key."""
+        """Generate a random idempotency key."""
         return self._token_bytes(KEY_BYTES).hex()

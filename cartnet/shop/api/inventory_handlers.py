@@ -1,4 +1,4 @@
-"""What the inventory answers: its items, checkouts' takes, and the operator's calls."""
+"""Assembles the inventory's handlers and leader tasks from the features."""
 
 from __future__ import annotations
 
@@ -62,20 +62,20 @@ T = TypeVar("T")
 MAILS_LISTED_MAX: Final = 100
 
 UPGRADE_WAIT_SECONDS: Final = 1.0
-"""How long a new inventory waits for its newest version before its first command."""
+"""The longest time that a new inventory delays its first command for an upgrade."""
 
 UPGRADE_POLL_SECONDS: Final = 0.01
 
 
 class InventoryCalls:
-    """Answers the inventory's calls on one replica; any one is a source of its feed.
+    """Handles the inventory's calls on one replica. Followers also serve its feeds.
 
-    :param operator_password: the configured one, or ``None`` to make one.
-    :param first_password: puts a made one where the operator finds it.
-    :param beside: what else its leader does.
-    :param receivers: who is to get the feed of orders, as the log calls them.
-    :param shop: its currency, and when idle sessions end.
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param operator_password: The configured password, or None to generate one.
+    :param first_password: Stores a generated password where the operator can find it.
+    :param leader_task: An additional task to run while this replica is the leader.
+    :param receivers: The names of the configured subscribers to the order feed.
+    :param shop: The shop's settings, for the currency and the idle timeout of sessions.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -163,35 +163,39 @@ class InventoryCalls:
         self._books = stock_ledger.Books()
         self._books_began = 0.0
 
-    # --- The replica's side ----------------------------------------------------------
+    # --- Called by the replica -------------------------------------------------------
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; fail with :class:`~cartnet.base.errors.Refused`."""
+        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        failures.
+        """
         return self._answering.answer(request, caller)
 
     def led(self) -> None:
-        """See that the group has an id and the operator an account."""
+        """Start the leader's tasks, which create the group id and the operator's
+        account.
+        """
         self._receivers_registered = False
         self._duties.led()
         if self._beside is not None:
             self._beside.led()
-        # A snapshot may have come since it led last.
+        # A snapshot installed since the last term would have invalidated the ledger.
         self._books = stock_ledger.Books()
 
     def deposed(self) -> None:
-        """Leave that to the next leader."""
+        """Stop the leader's tasks."""
         self._duties.deposed()
         if self._beside is not None:
             self._beside.deposed()
 
     def applied(self, index: int) -> None:
-        """Have the watchers hear of what changed."""
+        """Notify the feeds and the operator's account that entries were applied."""
         self._items.applied()
         self._places.applied()
         self._operator.applied()
 
     def stop(self) -> None:
-        """Stop what is under way."""
+        """Cancel all requests, watches and tasks."""
         self.deposed()
         self._answering.stop()
         self._operator.stop()
@@ -218,7 +222,7 @@ class InventoryCalls:
             await pause(clock, UPGRADE_POLL_SECONDS)
 
     async def _origin(self, deadline: float) -> int:
-        # It never changes, so any replica that has it is right.
+        # The value never changes, so a stale read is correct.
         reading = self._answering.store.read(first_version, stale=True)
         return await self._answering.until(deadline, reading, FORMING.refused)
 
@@ -267,7 +271,7 @@ class InventoryCalls:
         command = TakeBack(asked.args.group_id, asked.args.index)
         return await self._answering.propose(command, asked.deadline)
 
-    # --- The feed of orders ----------------------------------------------------------
+    # --- The order feed --------------------------------------------------------------
 
     async def _place_events(self, asked: Asked) -> object:
         await self._register_receivers(asked.deadline)
@@ -303,7 +307,7 @@ class InventoryCalls:
         return await self._answering.read_now(asked, query)
 
     async def _keep_receivers(self) -> None:
-        """Forget those whom the configuration names no more."""
+        """Delete unconfigured subscribers, and register new ones."""
         store, clock = self._answering.store, self._clock
         deadline = clock.seconds() + self._request_timeout
         reading = store.read(feed_offsets.receivers)
@@ -314,11 +318,12 @@ class InventoryCalls:
             await self._register_receivers(deadline)
 
     async def _register_receivers(self, deadline: float) -> None:
-        """Give each new receiver its starting place, before any event gets one.
+        """Give each new subscriber its starting offset, before any event gets an
+        offset.
 
-        On replicas, events get their places from :meth:`_place_events`, which waits for
-        this. A database places them with the order, so a new shop registers its
-        receivers before it opens.
+        On replicas, the handler that assigns offsets calls this first. PostgreSQL
+        assigns them together with the order, so a new shop registers its subscribers
+        before it opens.
         """
         if self._receivers_registered or not self._receivers:
             return
@@ -366,7 +371,7 @@ class InventoryCalls:
 
 
 def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
-    """Describe a receiver. One that has deferred mails counts as failing."""
+    """Describe a subscriber. It counts as failing if it has deferred mails."""
     mails = undelivered.of_receiver(tables, receiver.name)
     deferred = [mail for mail in mails if not mail.failed]
     since, why = receiver.failing_since, receiver.why
@@ -374,7 +379,7 @@ def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
         since, why = deferred[0].first_tried_at, deferred[0].why
     return ReceiverState(
         receiver.name,
-        # A recovery leaves a gap of so many places.
+        # The modulo removes the gap in the offsets that a recovery leaves.
         (feed_offsets.last_place(tables) - receiver.place) % ENTRIES_LOST_MAX,
         since,
         why,
@@ -386,7 +391,7 @@ def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
 
 
 def _place_in(cursor: str, feed_id: str) -> int:
-    """Return the place that a cursor of this feed means."""
+    """Return the offset in a cursor, which must belong to this feed."""
     own, _, digits = cursor.rpartition("-")
     if own != feed_id or not (digits.isascii() and digits.isdecimal()):
         raise _no_place()

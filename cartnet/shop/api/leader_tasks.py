@@ -1,4 +1,4 @@
-"""What a group's leader sees to: that the group has an id, that dates are right."""
+"""Background tasks of a group's leader: initialise the group, and track clock skew."""
 
 from __future__ import annotations
 
@@ -33,42 +33,41 @@ AFTER_RETRY_SECONDS: Final = 1.0
 
 
 class Leading(Protocol):
-    """What runs on a group's leader alone."""
+    """A task that runs only while its replica is the group's leader."""
 
     def led(self) -> None:
-        """Begin."""
+        """Start the task."""
 
     def deposed(self) -> None:
-        """Stop; the next leader goes on."""
+        """Stop the task. The next leader continues it."""
 
 
 class Together:
-    """Several that run side by side."""
+    """Several leader tasks that start and stop together."""
 
     def __init__(self, *parts: Leading) -> None:
         self._parts = parts
 
     def led(self) -> None:
-        """Begin."""
+        """Start all tasks."""
         for part in self._parts:
             part.led()
 
     def deposed(self) -> None:
-        """Stop."""
+        """Stop all tasks."""
         for part in self._parts:
             part.deposed()
 
 
 class Duties:
-    """Gives a new group its random id, and does what else a first leader has to do;
-    then looks now and then whether log time and clocks have parted.
+    """Initialises a new group, then checks periodically for clock skew.
 
-    From :meth:`led` to :meth:`deposed` each step is tried until it succeeds. Steps
-    find out for themselves whether they are done already, by a former leader say.
+    While this replica leads, each step is retried until it succeeds. Steps must be
+    idempotent, because an earlier leader may have run them.
 
-    :param before: steps that come before the group has its id, and calls are served.
-    :param after: steps that come once the group has its id and the newest version.
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param before: Steps to run before the group gets its id and starts to serve calls.
+    :param after: Steps to run once the group has its id and the newest format version.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -91,13 +90,13 @@ class Duties:
         self._work: Deferred[None] | None = None
 
     def led(self) -> None:
-        """Begin."""
+        """Start running the steps."""
         assert self._work is None, "a leader is deposed before it leads again"
         self._work = Deferred.fromCoroutine(self._do_all())
         self._work.addErrback(self._failed)
 
     def deposed(self) -> None:
-        """Stop; the next leader goes on."""
+        """Cancel the current step. The next leader repeats it."""
         work, self._work = self._work, None
         if work is not None:
             work.cancel()
@@ -135,13 +134,17 @@ class Duties:
         clock, seconds = self._seams.clock, self._request_timeout
         known = await within(clock, seconds, self._store.read(group_id), _late)
         if known is None:
-            # Were another leader's proposal applied first, its id would stand.
+            # If another leader's proposal is applied first, its id wins.
             drawn = self._seams.token_bytes(GROUP_ID_BYTES).hex()
             proposed = self._store.propose(Found(group_id=drawn))
             await within(clock, seconds, proposed, _late)
 
     async def _note_ahead(self) -> None:
-        """Have log time go on where it would stand still, waiting for the clocks."""
+        """Record how far log time is ahead of the clocks, so that it keeps advancing.
+
+        Log time never goes back. Without this, it would stand still until the clocks
+        catch up.
+        """
         clock, seconds = self._seams.clock, self._request_timeout
         now = self._store.now()
         reading = self._store.read(lambda tables: ahead(tables, now))

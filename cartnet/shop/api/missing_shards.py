@@ -32,10 +32,10 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Topology
 
 CHECK_SECONDS: Final = 300.0
-"""Time between two checks. Each check scans the whole directory."""
+"""The time between two checks. Each check scans the whole directory."""
 
 RETRY_SECONDS: Final = 1.0
-"""Time until the next check if a group did not answer."""
+"""The time until the next check if a group did not respond."""
 
 _SHARD_FILE: Final = re.compile(r"(s[1-9][0-9]*)r[0-9]+\.db")
 
@@ -54,7 +54,7 @@ def shards_with_files(data: Path) -> set[str]:
 
 
 def describe_missing(names: Iterable[str], source: str) -> str:
-    """Tell an operator which sections the configuration file ``source`` lacks."""
+    """Describe the sections that the configuration file ``source`` lacks."""
     ordered = sorted(names, key=lambda name: (len(name), name))
     sections = ", ".join(f"[shard:{name}]" for name in ordered)
     noun = "shard" if len(ordered) == 1 else "shards"
@@ -65,12 +65,11 @@ def describe_missing(names: Iterable[str], source: str) -> str:
 
 
 class ShardCheck:
-    """One process's knowledge of the shards that its configuration lacks.
+    """Checks periodically whether this process's configuration lacks any shard.
 
-    :ivar missing: their names.
-
-    :param witnesses: clients of the balancers' group and of the inventory, which
-        :meth:`stop` stops.
+    :ivar missing: The names of the missing shards.
+    :param sources: Clients of the balancers' group and of the inventory. :meth:`stop`
+        stops them.
     """
 
     def __init__(
@@ -109,7 +108,7 @@ class ShardCheck:
     async def _ask_groups(self, deadline: float | None = None) -> None:
         """Update :attr:`missing` from the directory and the inventory.
 
-        :raises Refused: one of them did not answer, or runs an older release.
+        :raises Refused: One of them did not respond, or runs an older release.
         """
         for witness in self._witnesses:
             try:
@@ -128,7 +127,8 @@ class ShardCheck:
     async def require_complete(self, deadline: float) -> None:
         """Confirm that the configuration has every shard.
 
-        :raises Refused: ``unavailable`` or ``timeout``: it lacks one, or nobody knows.
+        :raises Refused: ``unavailable`` or ``timeout`` if a shard is missing, or the
+            check could not be completed.
         """
         await self._ask_groups(deadline)
         if self.missing:
@@ -165,7 +165,7 @@ class ShardCheck:
 
 
 class MissingShard:
-    """A client of a shard whose addresses are unknown: it refuses every call."""
+    """A stand-in client for a shard whose addresses are unknown. Every call fails."""
 
     def __init__(self, name: str) -> None:
         self.group = Group(name, "shard", ())

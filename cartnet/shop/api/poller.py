@@ -1,4 +1,4 @@
-"""Who watches a feed, and the rounds in which it looks for news for them."""
+"""Polling for changes on behalf of a feed's subscribers."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
 
 
 class Rounds:
-    """Has a feed look as soon as it may be, but never twice at once.
+    """Runs a poll function on demand, one run at a time, with a pause after each.
 
-    :ivar due: whether there may be news that no round has begun to look for.
+    Wake-ups that arrive during a run or a pause are merged into one further run.
 
-    :param look: one round; it returns how many seconds to rest after it. What comes
-        while it looks or rests is for the next.
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :ivar due: Whether another run is needed.
+    :param poll: Polls once, and returns the number of seconds to pause.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -47,13 +47,13 @@ class Rounds:
         self._stopped = False
 
     def wake(self) -> None:
-        """There may be news."""
+        """Request a poll. It starts at once unless a poll or a pause is in progress."""
         self.due = True
         if not self._in_round and self._rest is None:
             self._begin()
 
     def stop(self) -> None:
-        """Look no more."""
+        """Cancel the current poll, and start no more."""
         self._stopped = True
         if self._rest is not None:
             self._rest.cancel()

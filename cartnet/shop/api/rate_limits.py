@@ -1,4 +1,4 @@
-"""How often an address and an account may call, where the shop says so."""
+"""The configured limits on calls per minute, for each client address and account."""
 
 from __future__ import annotations
 
@@ -26,14 +26,16 @@ if TYPE_CHECKING:
 
 
 def unknown_calls(shop: Shop) -> list[str]:
-    """Name what has a limit, but is no call that a balancer passes on."""
+    """Return the names in the configured limits that are not calls routed by a
+    balancer.
+    """
     known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
     limited = dict(shop.address_limit + shop.account_limit)
     return sorted(limited.keys() - known - {ALL_CALLS})
 
 
 class Continuing:
-    """A caller who goes on with a file, whose first call has counted among ``all``."""
+    """Marks the later calls of a file transfer, which do not count towards ``all``."""
 
     trusted = False
 
@@ -42,7 +44,7 @@ class Continuing:
 
 
 class Rates:
-    """Refuses what is too much at one balancer or console, before any group has it."""
+    """Enforces the limits at a balancer or console, before a call is forwarded."""
 
     def __init__(
         self, shop: Shop, users: Users, rights: Rights, clock: IReactorTime
@@ -53,7 +55,7 @@ class Rates:
         self._of_account = _limits(shop.account_limit, clock)
 
     def around(self, methods: Mapping[str, Method]) -> dict[str, Method]:
-        """Return all methods, counted where they have a limit."""
+        """Return ``methods`` with the rate-limited handlers wrapped."""
         limited = self._of_address.keys() | self._of_account.keys()
         return {
             name: partial(self._do, method) if limited & {name, ALL_CALLS} else method
@@ -81,7 +83,8 @@ class Rates:
         for limit, key in counted:
             limit.count(key)
         if shops and user is None:
-            # Waiting for it would let a connection's later requests overtake this one.
+            # Do not wait for the lookup, or later requests on the connection could
+            # overtake this one.
             Deferred.fromCoroutine(self._users.learn(asked))
         return method(asked)
 

@@ -1,4 +1,4 @@
-"""A request as the method of its call gets it."""
+"""The context that a handler receives for each request."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ Method: TypeAlias = "Callable[[Asked], Awaitable[object]]"
 
 
 class Asked(msgspec.Struct):
-    """One request in hand, its arguments decoded.
+    """A request with its caller, its decoded arguments and its deadline.
 
-    :ivar deadline: when it is to be answered, by the injected clock.
+    :ivar deadline: The time by which to respond, on the injected clock.
     """
 
     request: Request

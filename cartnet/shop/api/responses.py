@@ -1,4 +1,4 @@
-"""What calls answer, where that is not just what a machine has answered."""
+"""API responses that belong to no single feature."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from cartnet.shop.machines.results import DescribedItem, Inventory, Order, Order
 
 
 class PricedLine(msgspec.Struct):
-    """A line; name and price are null where the catalogue has no such item."""
+    """A cart line. Name and price are null if the item has left the catalogue."""
 
     item: str
     name: str | None
@@ -18,9 +18,9 @@ class PricedLine(msgspec.Struct):
 
 
 class PricedCart(msgspec.Struct, omit_defaults=True):
-    """What a balancer answers; lines without a price are not in the total.
+    """A cart with current prices. Lines without a price are not part of the total.
 
-    :ivar shipping: its part of the total, where the shop says what it costs to send.
+    :ivar shipping: The shipping cost included in ``total``, if the shop configures one.
     """
 
     version: int
@@ -33,30 +33,31 @@ class PricedCart(msgspec.Struct, omit_defaults=True):
 
 
 class ShopPage(msgspec.Struct, frozen=True):
-    """A page that the shop's own pages lead to: its imprint, say."""
+    """A link to one of the shop's information pages, such as its terms or imprint."""
 
     name: str
     url: str
 
 
 class ShopInfo(msgspec.Struct, frozen=True):
-    """What pages and programs need to know of the shop.
+    """The shop's public settings.
 
-    :ivar currency: the code of that of all prices, such as CHF, or null.
-    :ivar decimals: of a price: with 2 it is in cents.
-    :ivar address: the seller's, for receipts and slips.
-    :ivar ask: what a checkout's ``contact`` has to have; a ``note`` may be left out.
-    :ivar guests: whether people may buy without an account.
-    :ivar pages: imprint, terms and the like.
-    :ivar accept: the one of these that a shopper has to accept, or null.
-    :ivar payment_url: where to pay an ``unpaid`` order: its id goes behind.
-    :ivar payment_text: how else to pay it, in the owner's words.
-    :ivar shipping: what it costs to send an order, which a cart's total includes.
-    :ivar shipping_free_from: what the lines have to come to for none.
-    :ivar tax: the per cent that prices include.
-    :ivar mail: whether the shop mails links to new passwords.
-    :ivar payment_minutes: how long an order may stay ``unpaid``; null if orders are
-        placed without waiting for a payment.
+    :ivar currency: The ISO 4217 code of all prices, such as CHF, or null.
+    :ivar decimals: The number of decimals of a price. With 2, prices are in cents.
+    :ivar address: The seller's address, for receipts and packing slips.
+    :ivar ask: The ``contact`` fields that a checkout must have; ``note`` stays
+        optional.
+    :ivar guests: Whether customers may buy without an account.
+    :ivar pages: Links to the imprint, the terms and similar pages.
+    :ivar accept: The name of the page that a customer must accept, or null.
+    :ivar payment_url: The URL for paying an ``unpaid`` order; append the order id.
+    :ivar payment_text: The owner's payment instructions.
+    :ivar shipping: The shipping cost of an order, which a cart's total includes.
+    :ivar shipping_free_from: The subtotal from which shipping is free.
+    :ivar tax: The tax percentage included in prices.
+    :ivar mail: Whether the shop mails password reset links.
+    :ivar payment_minutes: The time for which an order may stay ``unpaid``; null if
+        orders are placed without waiting for a payment.
     """
 
     name: str
@@ -78,7 +79,7 @@ class ShopInfo(msgspec.Struct, frozen=True):
 
 
 class NewToken(msgspec.Struct):
-    """A program's token, which nobody is told again."""
+    """A new API token. The secret cannot be retrieved later."""
 
     name: str
     token: str
@@ -86,16 +87,16 @@ class NewToken(msgspec.Struct):
 
 
 class ReceiverState(msgspec.Struct):
-    """A webhook, or who gets mail.
+    """The delivery status of a subscriber to the order feed: a webhook or a mail queue.
 
-    :ivar waiting: how many events it has not had yet.
-    :ivar failing_since: when the next of them, or else the oldest deferred mail, was
-        first tried; null if there is neither.
-    :ivar why: what came of the last try.
-    :ivar stopped: whether it has to be resumed.
-    :ivar blocked: whether it accepts nothing at the moment, so that all events wait.
-    :ivar deferred: the number of its mails that will be tried again.
-    :ivar failed: the number of its mails that have failed in the last 30 days.
+    :ivar waiting: The number of events that it has not received yet.
+    :ivar failing_since: The time of the first attempt at the next event, or else at the
+        oldest deferred mail; null if nothing is failing.
+    :ivar why: The error of the last attempt.
+    :ivar stopped: Whether delivery is suspended until ``resume_receiver`` is called.
+    :ivar blocked: Whether it currently accepts nothing, so that all events wait.
+    :ivar deferred: The number of its mails that will be retried.
+    :ivar failed: The number of its mails that have failed in the last 30 days.
     """
 
     name: str
@@ -109,7 +110,7 @@ class ReceiverState(msgspec.Struct):
 
 
 class Receivers(msgspec.Struct):
-    """All who get the feed of orders."""
+    """All subscribers to the order feed."""
 
     receivers: tuple[ReceiverState, ...]
 
@@ -118,10 +119,10 @@ class UndeliveredMail(msgspec.Struct):
     """A mail about an order that the mail server has not accepted.
 
     :ivar receiver: ``mail to customers`` or ``mail to the owner``.
-    :ivar number: the order's number.
-    :ivar event: what happened to the order, such as ``placed`` or ``shipped``.
-    :ivar why: the outcome of the last attempt.
-    :ivar retry_at: when it is tried again; null if it has failed.
+    :ivar number: The order number.
+    :ivar event: The kind of event, such as ``placed`` or ``shipped``.
+    :ivar why: The outcome of the last attempt.
+    :ivar retry_at: The time of the next attempt; null if the mail has failed.
     """
 
     receiver: str
@@ -140,22 +141,23 @@ class UndeliveredMails(msgspec.Struct):
 
 
 class Account(msgspec.Struct):
-    """The account that was made, and the shard it lives on."""
+    """The new account and the shard that holds it."""
 
     user: str
     shard: str
 
 
 class Session(msgspec.Struct):
-    """A session's token, for ``Authorization: Bearer``; browsers have a cookie."""
+    """A session token for ``Authorization: Bearer``. Browsers use the cookie."""
 
     session: str
     user: str
 
 
 class Whoami(msgspec.Struct, omit_defaults=True):
-    """Whose session it is; ``user`` is null without one, ``shard`` for staff, who has
-    ``rights`` instead."""
+    """The user of the current session; ``user`` is null without a session. Customers
+    have a ``shard``, and the operator and API tokens have ``rights``.
+    """
 
     user: str | None
     shard: str | None = None
@@ -164,23 +166,23 @@ class Whoami(msgspec.Struct, omit_defaults=True):
 
 
 class OwnAccount(results.Account, omit_defaults=True, frozen=True):
-    """What is known of an account, but its orders."""
+    """An account's details, without its orders."""
 
 
 class GuestSession(Session):
-    """The session of a shopper without an account."""
+    """The session of a customer without an account."""
 
 
 class MyRights(msgspec.Struct):
-    """What whoever asks may do besides shopping."""
+    """The caller's staff rights."""
 
     rights: tuple[str, ...]
 
 
 class ResetLink(msgspec.Struct):
-    """What sets an account's password anew, once.
+    """A single-use password reset link.
 
-    :ivar url: null where the shop's own address is not configured.
+    :ivar url: Null if the shop's URL is not configured.
     """
 
     user: str
@@ -189,41 +191,42 @@ class ResetLink(msgspec.Struct):
 
 
 class Done(msgspec.Struct):
-    """What was done to the cluster, in words."""
+    """A human-readable description of what an admin command did."""
 
     done: str
 
 
 class Items(Inventory, omit_defaults=True, frozen=True):
-    """All items, by id; ``revision`` grows with every change."""
+    """All items, sorted by id. ``revision`` increases with every change."""
 
     stale: bool = False
 
 
 class ShownItem(DescribedItem, omit_defaults=True, frozen=True):
-    """An item, with what its page says of it."""
+    """A catalogue item with its description."""
 
     stale: bool = False
 
 
 class PlacedOrder(Order, omit_defaults=True, frozen=True):
-    """An order, with the names and prices of the instant its stock was taken."""
+    """An order, with the names and prices from the time of its checkout."""
 
     stale: bool = False
 
 
 class OrdersPage(Orders, omit_defaults=True, frozen=True):
-    """Orders, newest first; ``next`` is the next page's ``before``, null at the end."""
+    """A page of orders, newest first. Pass ``next`` as ``before`` to get the next page;
+    it is null on the last page.
+    """
 
     stale: bool = False
 
 
 class OwnState(msgspec.Struct):
-    """What a replica says of itself: :mod:`cartnet.replication.replica.status` has the
-    fields."""
+    """A replica's status, as :mod:`cartnet.replication.replica.status` defines it."""
 
 
 class LastLines(msgspec.Struct):
-    """The end of a replica's log file."""
+    """The last lines of a replica's log file."""
 
     lines: tuple[str, ...]

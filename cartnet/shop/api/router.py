@@ -1,4 +1,4 @@
-"""The whole shop API, as every balancer serves it: checked, routed, decorated."""
+"""The router, through which every balancer and console serves the whole shop API."""
 
 from __future__ import annotations
 
@@ -45,18 +45,19 @@ if TYPE_CHECKING:
 
 
 class Router:
-    """Routes each call to the group that decides it.
+    """Validates each call, and routes it to the group that has the data.
 
-    :ivar users: whose the sessions are that it has seen.
-
-    :param groups: a client for each group of the topology, by its name.
-    :param catalogue: this balancer's copy of the inventory.
-    :param request_timeout: seconds within which a request is answered.
-    :param located: looks a username up in this balancer's own directory.
-    :param version: that the balancers speak, all of them; a console is alone.
-    :param shop: its name and the terms on which it sells.
-    :param mail: whether it mails links to new passwords.
-    :param shard_check: knows the shards that the configuration lacks.
+    :ivar users: A cache of the users of the sessions that it has seen.
+    :param groups: A client for each group of the topology, by name.
+    :param catalogue: This balancer's cache of the catalogue.
+    :param request_timeout: The time limit for a request, in seconds.
+    :param locate_locally: Looks a username up in this balancer's own copy of the
+        directory.
+    :param version: Returns the format version that all balancers support. A console,
+        which has no peers, uses the newest.
+    :param shop: The shop's settings.
+    :param mail: Whether the shop mails password reset links.
+    :param shard_check: Knows the shards that the configuration lacks.
     """
 
     def __init__(
@@ -112,7 +113,7 @@ class Router:
         self._methods = Rates(self._shop, users, rights, seams.clock).around(audited)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; fail with one of the codes of ``docs/protocol.md``."""
+        """Handle one request. Errors have one of the codes in ``docs/protocol.md``."""
         method = self._methods.get(request.call)
         if method is None:
             return fail(Refused("bad_request", f"there is no call {request.call!r}"))
@@ -125,12 +126,14 @@ class Router:
         return ensureDeferred(answer)
 
     def stop(self) -> None:
-        """End the watches; the clients and the catalogue are their makers' affair."""
+        """End all watches. The clients and the catalogue cache are stopped by their
+        owner.
+        """
         self._items.stop()
         self._feed.stop()
 
     def shard_of(self, request: Request) -> Client:
-        """Return the shard that gave the session out: see :class:`Routing`."""
+        """Return the shard that issued the request's session."""
         return self._routing.shard_of(request)
 
     async def _whose(self, asked: Asked) -> str:
@@ -141,7 +144,7 @@ class Router:
         return str(msgspec.json.decode(answer)["user"])
 
     def _pass_on(self, asked: Asked, args: Any = None) -> Deferred[Any]:
-        """Have the group do it that gave the session out."""
+        """Forward the request to the group that issued the session."""
         request, routing = asked.request, self._routing
         call = CALLS[request.call]
         if call.asker == "shopper":
@@ -156,15 +159,16 @@ class Router:
     # --- Carts and orders --------------------------------------------------------
 
     def priced(self, cart: msgspec.Raw) -> PricedCart:
-        """Show a shard's cart as its user is to see it."""
+        """Add names, prices and the total to a cart that a shard returned."""
         items = self._catalogue.items
         return priced(cart, items, self._shop.terms, self._version())
 
     def _put(self, asked: Asked) -> Deferred[PricedCart]:
-        """Put items into a cart: those of a list, or the one that is named."""
+        """Forward a call that adds one item, or a list of items, to a cart."""
         for line in getattr(asked.args, "items", (asked.args,)):
             if line.quantity and not self._catalogue.known(line.item):
-                # It may be new: the shard asks the inventory, unless the key tells.
+                # The item may be newer than the cache, so have the shard check with the
+                # inventory.
                 unchecked = {**msgspec.to_builtins(asked.args), "unchecked": True}
                 return self._pass_on(asked, unchecked)
         return self._pass_on(asked)

@@ -1,4 +1,4 @@
-"""A watch of staff's, which ends soon after the session, wherever that has ended."""
+"""Ends a staff member's watch soon after the session behind it has ended."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ if TYPE_CHECKING:
 
 
 class Guarded:
-    """A subscription of a session that is confirmed again and again.
+    """Wraps a subscription, and checks its session periodically.
 
-    A logout is heard of only by the console or balancer that it is made through, and
-    no one is told when a session expires: so it is asked for.
+    Polling is necessary because only the process that handled a logout knows about it,
+    and nothing announces that a session has expired.
     """
 
     def __init__(
@@ -35,8 +35,8 @@ class Guarded:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        """
-        :param confirm: asks whether the session may go on; raises Refused if not.
+        """:param confirm: Checks the session, and raises ``Refused`` if the watch must
+        end.
         """
         self._sink = sink
         self._subscription = subscription
@@ -48,11 +48,11 @@ class Guarded:
         self._ask_later()
 
     def wake(self) -> None:
-        """The sink is writable again: send what has been merged meanwhile."""
+        """Resume sending, now that the sink is writable again."""
         self._subscription.wake()
 
     def cancel(self) -> None:
-        """Nothing is sent after this."""
+        """End the subscription and the periodic check."""
         self._over = True
         if self._timer is not None:
             self._timer.cancel()

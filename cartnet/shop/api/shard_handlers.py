@@ -1,4 +1,4 @@
-"""What a shard answers: its users' accounts, sessions, carts and orders."""
+"""Assembles a shard's handlers and leader tasks from the features."""
 
 from __future__ import annotations
 
@@ -70,19 +70,19 @@ if TYPE_CHECKING:
     from cartnet.shop.machines.results import Answer
 
 ANY_ITEM: Final = "A"
-"""What the inventory is asked for to see that its leader answers; it need not exist."""
+"""The item looked up to probe the inventory's leader. It need not exist."""
 
 ACCESS_KEY_BYTES: Final = 18
 
 
 class ShardCalls:
-    """Answers a shard's calls on one replica; on the leader, finishes checkouts.
+    """Handles a shard's calls on one replica. The leader also finishes checkouts.
 
-    :param inventory: how the inventory's leader is reached.
-    :param passwords: hashes for all replicas of this process.
-    :param shop: the terms on which it sells, and what it asks for.
-    :param mail_link: None where the shop sends no mail.
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param inventory: The client of the inventory.
+    :param passwords: The password hasher, which all replicas of this process share.
+    :param shop: The shop's settings.
+    :param mail_link: None if the shop sends no mail.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -122,8 +122,7 @@ class ShardCalls:
         self._duties = Duties(
             store, seams, request_timeout, logger, broken, after=(recorder.record,)
         )
-        # Methods are looked up by name when a request comes, so they may refer to
-        # what is made below.
+        # The lambdas defer the lookup of `_logins`, which needs the dispatcher.
         self._answering = Answering(
             store,
             seams,
@@ -154,32 +153,34 @@ class ShardCalls:
         self._logins = Logins(self._answering, passwords, store.group.name, logger)
         people.logins = self._logins
 
-    # --- The replica's side ----------------------------------------------------------
+    # --- Called by the replica -------------------------------------------------------
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; fail with :class:`~cartnet.base.errors.Refused`."""
+        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        failures.
+        """
         return self._answering.answer(request, caller)
 
     def led(self) -> None:
-        """Take up the orders that are pending."""
+        """Start the leader's tasks, and resume the pending orders."""
         self._duties.led()
         if not self._store.settles:
             self._coordinator.led()
             self._reports.led()
 
     def deposed(self) -> None:
-        """Leave them to the next leader."""
+        """Stop the leader's tasks. The next leader resumes the pending orders."""
         self._duties.deposed()
         self._coordinator.deposed()
 
     def applied(self, index: int) -> None:
-        """Have the watchers hear of what changed."""
+        """Notify the cart feed and the event reporter that entries were applied."""
         self._feed.applied()
         if not self._store.settles:
             self._reports.applied()
 
     def stop(self) -> None:
-        """Stop what is under way."""
+        """Cancel all requests, watches and tasks."""
         self.deposed()
         self._answering.stop()
         self._feed.stop()
@@ -209,17 +210,18 @@ class ShardCalls:
             if refused.code != "unauthenticated":
                 raise
             if not self._store.leads:
-                # It may have been opened a moment ago.
+                # This follower may not have applied the login yet.
                 raise _not_known() from None
             await self._answering.read_now(asked, user)
         return Watching(lambda sink: self._feed.subscribe(session, sink))
 
     async def _have_unchecked(self, asked: Asked) -> Cart:
-        """Put an item in once the inventory has been asked for it."""
+        """Check with the inventory that the item exists, then add it to the cart."""
         command = self._command(asked)
         assert isinstance(command, AddToCart | SetQuantity)
-        # A key that is remembered is answered whatever has become of the item. Where
-        # nothing but a write waits for a standby, the command itself finds it.
+        # A retry gets its stored outcome even if the item has been removed since. On
+        # PostgreSQL only writes wait for the standby, so there the command itself looks
+        # the key up.
         answer = None if self._store.settles else await self._recall(asked, command)
         if isinstance(answer, Refusal):
             answer.raise_()
@@ -230,7 +232,7 @@ class ShardCalls:
         return await self._change_in_time(asked, replace(command, unknown_item=unknown))
 
     async def _merge(self, asked: Asked) -> Cart:
-        """Put all of some items in, or none: unchecked ones as above."""
+        """Add several items atomically, after looking up any unchecked ones."""
         command = self._command(asked)
         assert isinstance(command, MergeCart)
         if asked.args.unchecked:
@@ -281,10 +283,10 @@ class ShardCalls:
         return self._shown(answer)
 
     async def _propose_thawed(self, asked: Asked, command: KeyedCommand) -> Answer:
-        """Propose a user's command, again each time the checkout in its way has ended.
+        """Propose a cart command. While a checkout has frozen the cart, wait and retry.
 
-        A proposal that met a frozen cart did nothing and is not remembered, so that
-        who waits in vain is told ``unavailable``: certainly not done.
+        A command that finds the cart frozen has no effect. If the wait times out, the
+        error is therefore ``unavailable``, which means that nothing was done.
         """
         while True:
             answer = await self._answering.propose(command, asked.deadline)
@@ -293,7 +295,7 @@ class ShardCalls:
             await self._thawed(asked, answer)
 
     async def _thawed(self, asked: Asked, frozen: Frozen) -> None:
-        """Wait until the checkout in the way has ended."""
+        """Wait until the checkout that has frozen the cart is finished."""
         try:
             ended = self._coordinator.ended(frozen.order)
             await self._answering.until(asked.deadline, ended, _frozen)
@@ -318,7 +320,7 @@ class ShardCalls:
             return await self._check_out(asked)
         except Refused as refused:
             if (cart := refused.details.get("cart")) is not None:
-                # It takes the place of the cart that the caller has.
+                # The client replaces its cart with this one, so it must be complete.
                 takes = of_checkout(self._store.version)
                 now = replace(msgspec.convert(cart, Cart), checkout_takes=takes)
                 refused.details["cart"] = msgspec.to_builtins(now)
@@ -348,12 +350,13 @@ class ShardCalls:
         decides = self._store.settles or self._coordinator.decides
         refused = self._not_taken(asked) or await self._holds_too_much(asked)
         if not decides or refused is not None:
-            # What was ordered before stays so, whatever is asked for by now.
+            # A retry gets its stored outcome, even if a new checkout would be rejected
+            # now.
             answer = await self._recall(asked, command)
             if answer is None:
                 if refused is not None:
                     raise refused
-                # A checkout that cannot be decided soon is better not begun (L5).
+                # Do not freeze the cart if the inventory cannot decide soon (L5).
                 await self._ask_inventory(asked, ANY_ITEM, _no_inventory)
         if answer is None:
             answer = await self._propose_thawed(asked, command)
@@ -368,7 +371,9 @@ class ShardCalls:
         return for_customer(answer)
 
     def _not_taken(self, asked: Asked) -> Refused | None:
-        """Return why the shop takes no checkout like that now, if it does not."""
+        """Return an error if the format version or the shop's settings rule the call
+        out.
+        """
         args, version = asked.args, self._store.version
         for name in CHECKOUT:
             if getattr(args, name) is not None and name not in of_checkout(version):
@@ -394,7 +399,7 @@ class ShardCalls:
         return None
 
     async def _holds_too_much(self, asked: Asked) -> Refused | None:
-        """Return why somebody who does not pay may have no more of an item, if so."""
+        """Return an error if the customer would have too many unpaid units."""
         most = self._shop.unpaid_pieces
         if most is None or not self._shop.terms.payment_seconds:
             return None
@@ -417,7 +422,9 @@ class ShardCalls:
         )
 
     async def _recall(self, asked: Asked, command: KeyedCommand) -> Answer | None:
-        """Return what the command's key came to before, if anything, or a refusal."""
+        """Return the command's stored outcome or early rejection, or None if it has
+        none.
+        """
         now = self._store.now()
 
         def query(tables: Tables) -> Answer | None:
@@ -429,9 +436,9 @@ class ShardCalls:
         return await self._answering.read_now(asked, query)
 
     async def _as_finished(self, asked: Asked, command: BeginCheckout) -> Answer | None:
-        """Return how another leader has finished a checkout: its key says so.
+        """Look up, by its idempotency key, a checkout that another leader finished.
 
-        Where that cannot be read its outcome is unknown, since it was begun.
+        The checkout has begun, so a failed lookup is reported as an unknown outcome.
         """
         try:
             answer = await self._recall(asked, command)
@@ -442,14 +449,16 @@ class ShardCalls:
     async def _ask_inventory(
         self, asked: Asked, item: str, late: Callable[[], Refused]
     ) -> msgspec.Raw:
-        """Have the inventory's leader look an item up; ``late()`` where it does not."""
+        """Look an item up at the inventory's leader. Raise ``make_error()`` on any
+        failure.
+        """
         reached = self._inventory.call(
             "find_item", {"item": item}, resend=True, deadline=asked.deadline
         )
         try:
             return await self._answering.until(asked.deadline, reached, late)
         except Refused:
-            # Whatever the reason, nothing was begun.
+            # Nothing has been written yet, so every failure is reported the same way.
             raise late() from None
 
     async def _outcome(self, asked: Asked, begun: CheckoutBegun) -> Outcome:
@@ -457,7 +466,7 @@ class ShardCalls:
         try:
             return await self._answering.until(asked.deadline, settled, _undecided)
         except DeposedError:
-            # The next leader finishes it.
+            # The next leader finishes the checkout.
             raise _undecided() from None
 
 

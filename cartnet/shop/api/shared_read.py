@@ -1,7 +1,7 @@
-"""One read for all who ask while another is under way.
+"""Lets concurrent callers share one read.
 
-An answer may be shared by whoever asked before its read was sent, so it is as fresh as
-one of their own would be. However many ask at once, two reads are under way or waiting.
+A caller only shares a read that is sent after its own call, so the result is as fresh
+as that of a separate read. At most one read is in flight, and one more is queued.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ if TYPE_CHECKING:
 
 
 class _Waiting:
-    """One who asks.
+    """A caller that is waiting for a read.
 
-    :ivar tried_until: the deadline of the read that it shared.
+    :ivar read_deadline: The deadline of the read that it shared.
     """
 
     def __init__(self, deadline: float) -> None:
@@ -32,9 +32,9 @@ class _Waiting:
 
 
 class SharedRead:
-    """A read without arguments, sent for all who have asked by then.
+    """A read without arguments, sent once for all callers that are waiting.
 
-    :param read: sends it, and gives it up at the deadline it is called with.
+    :param read: Sends the read. Its argument is the deadline.
     """
 
     def __init__(
@@ -46,9 +46,9 @@ class SharedRead:
         self._under_way = False
 
     async def ask(self, deadline: float) -> msgspec.Raw:
-        """Return an answer that was read after this call.
+        """Return the result of a read that was sent after this call.
 
-        :raises Refused: as the read does, for a deadline of one's own.
+        :raises Refused: The read failed, or ``deadline`` has passed.
         """
         while True:
             mine = _Waiting(deadline)
@@ -58,7 +58,7 @@ class SharedRead:
             try:
                 return await mine.answer
             except Refused:
-                # Given up for another's sake, who had come earlier?
+                # Retry if the read only timed out at another caller's earlier deadline.
                 if not mine.tried_until <= self._clock.seconds() < deadline:
                     raise
 

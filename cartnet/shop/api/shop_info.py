@@ -1,4 +1,4 @@
-"""What ``get_shop`` tells pages and programs of the shop."""
+"""The response to ``get_shop``."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def info_of(shop: Shop, currency: Currency, mail: bool) -> ShopInfo:
-    """Return what is told of a shop; ``mail`` says whether it mails links."""
+    """Return a shop's public settings. ``mail`` is whether it mails reset links."""
     terms = shop.terms
     return ShopInfo(
         shop.name,

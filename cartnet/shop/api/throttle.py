@@ -1,4 +1,4 @@
-"""Delays for those who try too often: to log in, or to register."""
+"""A sliding-window rate limit, and the throttling of failed logins."""
 
 from __future__ import annotations
 
@@ -21,16 +21,17 @@ if TYPE_CHECKING:
 
 
 def _rate_limited(message: str, seconds: float) -> Refused:
-    # Rounded up, so that whoever waits that long is let through.
+    # Round up, so that a client that waits this long is admitted.
     retry_after = max(1, math.ceil(seconds))
     return Refused("rate_limited", message, {"retry_after": retry_after})
 
 
 class RateLimit:
-    """At most so many a window of time, for each key apart.
+    """A sliding-window rate limit with a separate count for each key.
 
-    :ivar count_max: what is admitted in any window of ``seconds``.
-    :ivar keys_max: keys remembered; the one that came least lately is forgotten first.
+    :ivar count_max: The number of events admitted in any window of ``seconds``.
+    :ivar keys_max: The number of keys tracked. The least recently used is evicted
+        first.
     """
 
     def __init__(
@@ -45,12 +46,12 @@ class RateLimit:
         self._admitted: OrderedDict[str, deque[float]] = OrderedDict()
 
     def admit(self, key: str) -> None:
-        """Count one more for ``key``, or raise ``rate_limited`` and count nothing."""
+        """Count an event for ``key``, or raise ``rate_limited`` without counting it."""
         self.check(key)
         self.count(key)
 
     def check(self, key: str) -> None:
-        """Raise ``rate_limited`` where one more would be too many."""
+        """Raise ``rate_limited`` if ``key`` has reached the limit."""
         times = self._admitted.get(key)
         if times is None:
             return
@@ -64,7 +65,7 @@ class RateLimit:
             )
 
     def count(self, key: str) -> None:
-        """Count one more for ``key``."""
+        """Count an event for ``key`` without checking the limit."""
         self._admitted.setdefault(key, deque(maxlen=self.count_max)).append(
             self._clock.seconds()
         )
@@ -75,11 +76,11 @@ class RateLimit:
 
 @dataclass(frozen=True)
 class Attempt:
-    """A login that is tried.
+    """A login attempt.
 
-    :ivar address: whose it is, None where that is not known: an older balancer does not
-        say, and behind a proxy on its console's machine there may be anybody.
-    :ivar device: an earlier session of the account that it brings, hashed, or None.
+    :ivar address: The client's address. It is None if an older balancer did not send
+        it, or if the client is behind a proxy on the console's host.
+    :ivar device: The hash of an earlier session of the account, if the client sent one.
     """
 
     username: str
@@ -88,7 +89,7 @@ class Attempt:
 
     @property
     def origin(self) -> tuple[str, str | None]:
-        """Who is delayed by its failure alone."""
+        """The key under which failures delay later attempts."""
         return self.username, self.device or self.address
 
 
@@ -99,17 +100,17 @@ class _Failures:
 
 
 class LoginFailures:
-    """Makes those wait who guess passwords, but not those whose passwords they guess.
+    """Slows down password guessing without locking the account's owner out.
 
-    An account's failures delay the attempts that come from the same address: from one
-    second, doubling to ``LOGIN_DELAY_SECONDS_MAX``. What is tried from one address at
-    many accounts, or at one account from many addresses, has a rate. A device that has
-    logged in to the account before shows that by an earlier session, and is counted by
-    itself: whatever others do, it gets in, though all may come from a proxy's address.
+    Failed logins of an account delay further attempts from the same address. The delay
+    starts at one second and doubles up to ``LOGIN_DELAY_SECONDS_MAX``. Failures are
+    also rate limited per address and per account. A device that presents an earlier
+    session of the account is counted separately, so others cannot lock it out, even
+    behind a shared proxy.
 
-    Nothing is locked for good: all is forgotten ``LOGIN_FAILURES_SECONDS_MAX`` after
-    the last failure or at the first success. Names without an account count alike, so
-    that no delay tells them apart.
+    Failures are forgotten at the first success, or ``LOGIN_FAILURES_SECONDS_MAX`` after
+    the last failure. Unknown usernames are treated the same way, so delays do not
+    reveal which accounts exist.
     """
 
     def __init__(self, clock: IReactorTime) -> None:
@@ -123,7 +124,7 @@ class LoginFailures:
         )
 
     def check(self, attempt: Attempt) -> None:
-        """Raise ``rate_limited`` while it is delayed."""
+        """Raise ``rate_limited`` if the attempt has to wait."""
         for key in _crowds(attempt):
             self._rate.check(key)
         failures = self._failures.get(attempt.origin)
@@ -139,7 +140,7 @@ class LoginFailures:
             raise _rate_limited("too many failed logins of this account", wait)
 
     def failed(self, attempt: Attempt) -> None:
-        """Count a wrong password."""
+        """Count a failed attempt."""
         for key in _crowds(attempt):
             self._rate.count(key)
         now = self._clock.seconds()
@@ -153,12 +154,12 @@ class LoginFailures:
             self._failures.popitem(last=False)
 
     def succeeded(self, attempt: Attempt) -> None:
-        """Forget the failures from there: the account's owner is back."""
+        """Clear the failures of the attempt's origin after a successful login."""
         self._failures.pop(attempt.origin, None)
 
 
 def _crowds(attempt: Attempt) -> list[str]:
-    """What an attempt has in common with those of others."""
+    """Return the per-account and per-address rate limit keys of an attempt."""
     if attempt.device is not None:
         return []
     address = [] if attempt.address is None else [f"from {attempt.address}"]

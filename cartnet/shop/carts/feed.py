@@ -1,4 +1,4 @@
-"""A shard's carts as they change, each for its user's sessions, from any replica."""
+"""The cart feed, which sends a cart to its user's sessions whenever it changes."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ _encode = msgspec.json.Encoder().encode
 
 _KEPT_ALIVE: Final = b"{}"
 _KEPT_ALIVE_STALE: Final = b'{"stale":true}'
-"""What is sent where there is nothing to say; the second while no leader is heard."""
+"""Keep-alive events. The stale one is sent while this replica knows no leader."""
 
 
 class _Watcher(Watcher):
-    """One watcher of one session's cart, and the state of it that it has."""
+    """A subscription to one session's cart, with the cart state that was last sent."""
 
     def __init__(self, audience: Audience[_Watcher], sink: Sink, session: str) -> None:
         super().__init__(audience, sink)
@@ -46,13 +46,13 @@ class _Watcher(Watcher):
 
 
 class CartFeed:
-    """Sends watchers their carts, as this replica applies what changes them.
+    """Sends subscribers their carts as this replica applies changes to them.
 
-    Of a watcher only the state is kept that it has, so that what a slow one misses
-    merges by itself. A round asks for all watchers' carts at once; since it cannot know
-    whose have changed, it takes the longer the more there are, and rests accordingly.
+    Only the last state sent is kept for a subscriber, so a slow one skips intermediate
+    versions. Each poll checks all subscribers' carts, because it cannot know which have
+    changed. The pause after a poll grows with the poll's duration.
 
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -72,9 +72,9 @@ class CartFeed:
         )
 
     def subscribe(self, session: str, sink: Sink) -> Watcher:
-        """Start to send ``sink`` the cart of a session.
+        """Start sending a session's cart to ``sink``.
 
-        :param session: the SHA-256 of its token; this replica has found it to stand.
+        :param session: The SHA-256 of a session token that this replica has verified.
         """
         return self._audience.join(_Watcher(self._audience, sink, session))
 
@@ -89,10 +89,12 @@ class CartFeed:
     # --- Rounds ----------------------------------------------------------------------
 
     async def _send_changes(self) -> float:
-        """Send each watcher that keeps up the cart that it lacks, and end some."""
+        """Send changed carts to writable subscribers, and end those whose session is
+        over.
+        """
         takes = of_checkout(self._store.version)
         if takes != self._takes:
-            # An upgrade has ended: carts say so, those that nobody changes too.
+            # An upgrade has changed `checkout_takes`, so send every cart again.
             self._takes = takes
             for watcher in self._audience:
                 watcher.state = None
@@ -113,7 +115,7 @@ class CartFeed:
     def _read(
         self, watchers: list[_Watcher]
     ) -> Deferred[tuple[dict[str, carts.State], dict[str, Cart]]]:
-        """Read the states of all carts, and the carts that a watcher lacks, by user."""
+        """Read each session's cart state, and the changed carts by username."""
         had = [(watcher.session, watcher.state) for watcher in watchers]
         sessions = list(dict.fromkeys(session for session, _ in had))
         now = self._store.now()
@@ -138,8 +140,8 @@ class CartFeed:
         self, watcher: _Watcher, state: carts.State | None, events: dict[str, bytes]
     ) -> None:
         if state is None:
-            # It stood when the watch began, and the log does not take that back: it
-            # has ended, however far this replica is.
+            # This replica knew the session when the watch began, so the session has
+            # ended. Replication lag cannot explain its absence.
             watcher.cancel()
             watcher.sink.end(UNAUTHENTICATED.refused())
         elif state != watcher.state:
@@ -149,7 +151,7 @@ class CartFeed:
     # --- Keeping watchers company ----------------------------------------------------
 
     def _keep_alive(self) -> None:
-        """Tell each watcher that it is not forgotten, and look whose time is up."""
+        """Send keep-alive events, and poll so that expired sessions are noticed."""
         event = _KEPT_ALIVE_STALE if self._store.leader is None else _KEPT_ALIVE
         for watcher in self._audience:
             if watcher.state is not None and watcher.sink.writable:

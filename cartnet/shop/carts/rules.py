@@ -1,6 +1,7 @@
-"""Carts: items and quantities in the order added, frozen while a checkout is undecided.
+"""Carts in the state machine: items and quantities, in the order they were added.
 
-A cart neither checks nor reserves stock; it knows no names and no prices.
+A cart is frozen while its checkout is pending. It does not check or reserve stock, and
+holds no names or prices.
 """
 
 from __future__ import annotations
@@ -29,26 +30,26 @@ QUANTITY_TOO_LARGE: Final = Refusal(
 )
 
 LEFT: Final = -1
-"""The version of a guest's cart that is frozen, and whose session has ended."""
+"""The version that marks a frozen guest cart whose session has ended."""
 
 _AT_ONCE: Final = 500
-"""Sessions in one statement, whose parameters are limited."""
+"""The number of sessions per SQL statement, which allows only so many parameters."""
 
 
 def find(tables: Tables, username: str) -> state.Cart:
-    """Return the user's cart; one that was never written to is empty, of version 0."""
+    """Return the user's cart row, or an empty cart of version 0 if there is none."""
     return tables.get(state.Cart, username) or state.Cart(username)
 
 
 def read(tables: Tables, username: str) -> results.Cart:
-    """Return the user's cart as its calls answer with it."""
+    """Return the user's cart as a response."""
     return shown(find(tables, username))
 
 
 def shown(cart: state.Cart, checkout_takes: tuple[str, ...] = ()) -> results.Cart:
-    """Return a cart as its calls answer with it.
+    """Convert a cart row to a response.
 
-    The machine answers with the cart itself: on a follower nobody waits for more.
+    Commands return the row itself, so that followers do not pay for this conversion.
     """
     lines = tuple([results.CartLine(line.item, line.quantity) for line in cart.lines])
     return results.Cart(cart.version, lines, cart.pending, checkout_takes)
@@ -57,7 +58,7 @@ def shown(cart: state.Cart, checkout_takes: tuple[str, ...] = ()) -> results.Car
 def change(
     tables: Tables, index: int, cart: state.Cart, item: str, quantity: int
 ) -> state.Cart | Frozen | Refusal:
-    """Make it ``quantity`` of ``item`` in a cart; 0 removes it, and may find none."""
+    """Set the quantity of ``item`` and store the cart. A quantity of 0 removes it."""
     changed = with_quantity(cart, index, item, quantity)
     if isinstance(changed, state.Cart) and changed is not cart:
         tables.put(changed)
@@ -67,7 +68,7 @@ def change(
 def merge(
     tables: Tables, index: int, cart: state.Cart, items: Sequence[CartItem]
 ) -> state.Cart | Frozen | Refusal:
-    """Put so many more of some items into a cart; all of them, or none."""
+    """Add several items to a cart. If any is rejected, the cart stays unchanged."""
     merged = cart
     for each in items:
         assert each.quantity > 0, "form is checked before the log"
@@ -84,7 +85,7 @@ def merge(
 def with_quantity(
     cart: state.Cart, index: int, item: str, quantity: int
 ) -> state.Cart | Frozen | Refusal:
-    """Return the cart with ``quantity`` of ``item``, or why that cannot be."""
+    """Return a copy of the cart with ``quantity`` of ``item``, or the rejection."""
     assert quantity >= 0, "form is checked before the log"
     if cart.pending is not None:
         return Frozen(cart.pending)
@@ -106,14 +107,14 @@ def with_quantity(
     elif len(lines) == CART_LINES_MAX:
         return LINES_TOO_MANY
     else:
-        # Several may come with one entry: no two have the same place.
+        # One log entry can add several items, and each needs its own sort key.
         last = lines[-1].added_index if lines else 0
         lines = (*lines, state.CartLine(interned(item), max(index, last + 1), quantity))
     return state.Cart(cart.username, cart.version + 1, None, lines)
 
 
 def quantity_of(cart: state.Cart, item: str) -> int:
-    """Return how much of an item is in a cart."""
+    """Return the quantity of an item in a cart, or 0."""
     for line in cart.lines:
         if line.item == item:
             return line.quantity
@@ -121,22 +122,22 @@ def quantity_of(cart: state.Cart, item: str) -> int:
 
 
 def freeze(tables: Tables, cart: state.Cart, order: str) -> None:
-    """Let nothing but ``order``'s end change the cart."""
+    """Block changes to the cart until the checkout of ``order`` is finished."""
     tables.put(replace(cart, pending=order))
 
 
 def unfreeze(tables: Tables, username: str) -> None:
-    """Undo :func:`freeze`; the cart is as it was before."""
+    """Unfreeze the cart after a failed checkout, and keep its lines."""
     tables.put(replace(find(tables, username), pending=None))
 
 
 def empty(tables: Tables, username: str) -> None:
-    """Take everything out, and unfreeze it: its order is placed."""
+    """Empty and unfreeze the cart after its order was placed."""
     tables.put(state.Cart(username, find(tables, username).version + 1))
 
 
 class State(NamedTuple):
-    """Whose cart a session's is, and what tells whether it is another than before."""
+    """A cart's owner, and the fields that reveal whether the cart has changed."""
 
     username: str
     version: int
@@ -144,13 +145,14 @@ class State(NamedTuple):
 
 
 def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, State]:
-    """Return the state of each session's cart, of the sessions that stand.
+    """Return the cart state for each of the sessions that is still valid.
 
-    :param sessions: as :func:`cartnet.shop.accounts.rules.session_user` has them.
-    :param now: the instant to judge by, in Unix seconds.
+    :param sessions: Hashes of session tokens.
+    :param now: The log time at which to check expiry, in Unix seconds.
     """
     found: dict[str, State] = {}
-    if isinstance(tables, Memory):  # A search has the tables written, in each round.
+    # Avoid SQL here, which would force a flush on every poll.
+    if isinstance(tables, Memory):
         for session in sessions:
             known = tables.get(state.Session, session)
             if known is not None and known.ends_at > now:
@@ -161,7 +163,7 @@ def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, State
         some = sessions[first : first + _AT_ONCE]
         marks = ", ".join("?" * len(some))
         tables.cursor.execute(
-            "SELECT s.session, s.username, COALESCE(c.version, 0), c.pending"  # noqa: S608 (nothing but marks is put in)
+            "SELECT s.session, s.username, COALESCE(c.version, 0), c.pending"  # noqa: S608 (only placeholders are interpolated)
             " FROM sessions s LEFT JOIN carts c ON c.username = s.username"
             f" WHERE s.session IN ({marks}) AND s.ends_at > ?",
             (*some, now),

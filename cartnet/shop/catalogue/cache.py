@@ -1,4 +1,4 @@
-"""A balancer's copy of the inventory, kept up to date by the inventory's feed."""
+"""A balancer's cache of the catalogue, kept up to date by the inventory's feed."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client, Following
 
 STALE_EVENTS_MAX = 2
-"""After so many in a row another source is looked for: this one may be cut off."""
+"""After this many stale events in a row, switch replicas: this one may be cut off."""
 
 
 class InventoryEvent(Changes, frozen=True):
-    """One event of the feed.
+    """One event of the inventory's feed.
 
-    :ivar stale: its source hears no leader.
+    :ivar stale: Whether the replica that sent it knows no leader.
     """
 
     stale: bool = False
@@ -34,16 +34,16 @@ _EVENT = msgspec.json.Decoder(InventoryEvent)
 
 
 class Catalogue:
-    """The items that are for sale, as of :attr:`revision`.
+    """A copy of the catalogue as of :attr:`revision`.
 
-    After each event the copy equals the inventory's table at the event's revision. It
-    outlives its sources: during an outage of the inventory it says what was last known.
+    After each event, the copy equals the inventory's table at the event's revision.
+    During an outage of the inventory, it keeps serving the last known state.
 
-    :ivar items: by id.
-    :ivar revision: the inventory's; 0 before the first event.
-    :ivar ready: whether there is a copy at all.
-    :ivar stale: whether nothing vouches for it at the moment: no source, or one that
-        hears no leader.
+    :ivar items: The items, by id.
+    :ivar revision: The inventory's revision; 0 before the first event.
+    :ivar ready: Whether the first event has arrived.
+    :ivar stale: Whether the copy may be outdated, because the feed is disconnected or
+        its replica knows no leader.
     """
 
     def __init__(self, inventory: Client) -> None:
@@ -55,33 +55,33 @@ class Catalogue:
         self._watch: Following | None = None
         self._stale_events = 0
         self._listeners: dict[Callable[[], None], None] = {}
-        # What changed when, since the last full copy: a resumed watch asks for that.
+        # The revision of each item's last change is tracked, for watches that resume.
         self._complete_since = 0
         self._resumed_from = 0
         self._changed_at: dict[str, int] = {}
 
     def start(self) -> None:
-        """Follow the inventory's feed from now on."""
+        """Start following the inventory's feed."""
         assert self._watch is None
         self._watch = self._inventory.watch(
             "watch_inventory", self._resume, self._event, self._followed
         )
 
     def stop(self) -> None:
-        """Follow it no longer; the copy stays."""
+        """Stop following the feed, and keep the cached items."""
         if self._watch is not None:
             self._watch.stop()
             self._watch = None
 
     def known(self, item: str, *, hidden: bool = False) -> bool:
-        """Say whether the copy has such an item, that is for sale or ``hidden``."""
+        """Return whether an item is cached. Hidden items count only with ``hidden``."""
         found = self.items.get(item)
         return found is not None and (hidden or not found.hidden)
 
     def inventory(self, *, hidden: bool = True) -> Inventory:
-        """The whole copy, by id.
+        """Return all cached items, sorted by id.
 
-        :param hidden: whether those are among them that only the staff sees.
+        :param hidden: Whether to include hidden items.
         """
         ids = sorted(self.items)
         items = [self.items[item] for item in ids]
@@ -89,10 +89,10 @@ class Catalogue:
         return Inventory(self.revision, tuple(shown))
 
     def changes(self, from_revision: int | None, *, hidden: bool = True) -> Changes:
-        """What a watcher at ``from_revision`` lacks to be where the copy is.
+        """Return the changes since ``from_revision``.
 
-        Everything, where the revision is absent, ahead, or too far back to know, or
-        where that is less than what has come and gone since.
+        Return the full catalogue if that revision is None, ahead of the cache or too
+        old, or if there are more changes than a catalogue can have items.
         """
         if (
             from_revision is None
@@ -115,12 +115,12 @@ class Catalogue:
         return Changes(self.revision, True, self.inventory(hidden=hidden).items, ())
 
     def listen(self, listener: Callable[[], None]) -> Callable[[], object]:
-        """Call ``listener`` after each change; return what ends that."""
+        """Call ``listener`` after each change. Return a function to remove it."""
         self._listeners[listener] = None
         return lambda: self._listeners.pop(listener, None)
 
     async def wait_until_ready(self, clock: IReactorTime, deadline: float) -> bool:
-        """Wait for the first copy; say whether there is one by the deadline."""
+        """Wait for the first event, and return whether it arrived by the deadline."""
         if not self.ready:
             first: defer.Deferred[None] = defer.Deferred()
             unlisten = self.listen(lambda: first.callback(None))
@@ -134,7 +134,7 @@ class Catalogue:
         return self.ready
 
     def advance(self, inventory: Inventory) -> None:
-        """Take over a reading of the inventory that is newer than the copy."""
+        """Replace the cache with the result of a read, if that result is newer."""
         if inventory.revision > self.revision:
             self.apply(InventoryEvent(inventory.revision, True, inventory.items, ()))
 
@@ -158,12 +158,12 @@ class Catalogue:
             self._watch.leave()
 
     def apply(self, event: InventoryEvent) -> None:
-        """Take over one event of the feed."""
-        # A source that was told where the copy is, and still sends everything from
-        # before that, has been founded anew: it is right.
+        """Apply one event of the feed to the cache."""
+        # If a replica was given our revision and still sends an older full catalogue,
+        # the inventory has been recreated. Accept its state.
         rolled_back = event.full and event.revision < self._resumed_from
         if self.ready and event.revision <= self.revision and not rolled_back:
-            return  # Known already, or an empty event that only says "alive".
+            return  # The event is a duplicate or a keep-alive.
         if event.full:
             self._replace(event)
         else:
@@ -182,7 +182,7 @@ class Catalogue:
             listener()
 
     def _replace(self, event: InventoryEvent) -> None:
-        """Take a full copy over, keeping track of what that changes if it can be."""
+        """Replace all items. If the revision advances, record which of them changed."""
         items = {item.id: item for item in event.items}
         if self.ready and event.revision > self.revision:
             for item in items.keys() | self.items.keys():

@@ -1,4 +1,4 @@
-"""``watch_inventory`` as a balancer serves it: out of its copy of the catalogue."""
+"""Serves ``watch_inventory`` at a balancer, from its catalogue cache."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache import Catalogue
 
 TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
-"""How often it is looked whose last event is too old: none gets to be 5 s old."""
+"""The interval of the keep-alive check, short enough that no watch is idle for 5 s."""
 
 _ENCODER = msgspec.json.Encoder()
 
 
 class CatalogueFeed:
-    """Tells every watcher what changes in the catalogue, encoded once for all.
+    """Sends catalogue changes to all subscribers, and encodes each event only once.
 
-    Between two looks at the clock nothing is kept for a watcher but the revision it
-    has: what it lacks is a question to the catalogue, so a slow one costs no memory.
+    Only a revision is kept for each subscriber. Its missing changes are computed from
+    the cache, so a slow subscriber uses no extra memory.
     """
 
     def __init__(
         self, catalogue: Catalogue, clock: IReactorTime, *, hidden: bool = False
     ) -> None:
-        """:param hidden: whether its watchers see what only the staff does."""
+        """:param hidden: Whether the subscribers see hidden items."""
         self._catalogue = catalogue
         self._hidden = hidden
         self._clock = clock
@@ -42,7 +42,9 @@ class CatalogueFeed:
         self._encoded: tuple[int | None, int, bytes] | None = None
 
     def subscribe(self, sink: Sink, from_revision: int | None) -> _Watcher:
-        """Bring a watcher to where the catalogue is, and keep it there."""
+        """Send the changes since ``from_revision`` to ``sink``, and then all later
+        ones.
+        """
         assert self._catalogue.ready
         watcher = _Watcher(self, sink, from_revision)
         self._watchers[watcher] = None
@@ -67,7 +69,7 @@ class CatalogueFeed:
                 self._timer.cancel()
 
     def news(self, from_revision: int | None) -> tuple[int, bytes]:
-        """What a watcher at ``from_revision`` lacks, and where that brings it."""
+        """Return the current revision and the changes since ``from_revision``."""
         revision = self._catalogue.revision
         if self._encoded is None or self._encoded[:2] != (from_revision, revision):
             changes = self._catalogue.changes(from_revision, hidden=self._hidden)

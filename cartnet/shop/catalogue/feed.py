@@ -1,4 +1,4 @@
-"""The inventory's feed: what changed since a revision, from any replica."""
+"""Serves ``watch_inventory`` from any replica of the inventory."""
 
 from __future__ import annotations
 
@@ -34,13 +34,14 @@ _encode = msgspec.json.Encoder().encode
 
 
 class _Watcher(Watcher):
-    """One watcher, and the revision that it has.
+    """A subscription to the catalogue, with the revision that the subscriber has.
 
-    :ivar revision: ``None`` before its first event, where it came with nothing.
-    :ivar greeted: whether it has had its first event, so that its revision is one that
-        this source knows.
-    :ivar patience: while this source is behind ``revision`` and may catch up: when
-        that has taken too long.
+    :ivar revision: None until the first event, unless the watch resumed from a
+        revision.
+    :ivar has_first_event: Whether an event has been sent, so that ``revision`` is known
+        to this replica.
+    :ivar catch_up_timer: Limits the wait for this replica to catch up with
+        ``revision``.
     """
 
     def __init__(
@@ -63,13 +64,13 @@ class _Watcher(Watcher):
 
 
 class Feed:
-    """Tells watchers what changes, as this replica applies it.
+    """Sends catalogue changes to subscribers as this replica applies them.
 
-    A watcher's revision is all that is kept of it, so that what a slow one misses
-    merges by itself, and watchers of equal revisions share one query and one encoding.
+    Only a revision is kept for each subscriber, so a slow one receives merged changes.
+    Subscribers at the same revision share one query and one encoded event.
 
-    :param broken: told of a failure that must not be: the replica is to stop.
-    :param hidden: whether these watchers see what only the staff does.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
+    :param hidden: Whether the subscribers see hidden items.
     """
 
     def __init__(
@@ -90,17 +91,19 @@ class Feed:
         self._audience: Audience[_Watcher] = Audience(
             clock, self._send_changes, self._keep_alive, logger, broken
         )
-        # What whoever has a revision lacks, while nothing is applied.
+        # The changes since each revision, cached until the next entry is applied.
         self._known: dict[int | None, _Lacking] = {}
         self._waits = False
 
     @property
     def watchers(self) -> int:
-        """How many watch."""
+        """The number of subscribers."""
         return len(self._audience)
 
     def subscribe(self, from_revision: int | None, sink: Sink) -> Watcher:
-        """Start to tell ``sink`` what has changed since ``from_revision``."""
+        """Send the changes since ``from_revision`` to ``sink``, and then all later
+        ones.
+        """
         return self._audience.join(_Watcher(self._audience, sink, from_revision))
 
     def applied(self) -> None:
@@ -115,7 +118,7 @@ class Feed:
     # --- Rounds ----------------------------------------------------------------------
 
     async def _send_changes(self) -> float:
-        """Bring each watcher that keeps up to what this replica has applied."""
+        """Bring each writable subscriber up to this replica's revision."""
         unknown = dict.fromkeys(
             watcher.revision
             for watcher in self._audience
@@ -136,7 +139,8 @@ class Feed:
                     )
                 self._audience.rounds.due = self._waits = True
         if not self._audience.rounds.due:
-            # Nothing has been applied meanwhile, so that it holds for the next comers.
+            # Nothing was applied during the read, so the result is valid for later
+            # polls.
             self._known = known
         for watcher in self._audience:
             lacking = known.get(watcher.revision)
@@ -148,8 +152,8 @@ class Feed:
         found = await self._query(revisions, stale=True)
         ahead = tuple([have for have in revisions if found[have].behind(have)])
         if ahead and self._store.leads:
-            # A follower may apply before its leader; what even the leader does not
-            # know once it has caught up with the log is unknown.
+            # A follower can apply an entry before the leader does. A revision is only
+            # invalid if a linearizable read on the leader has not reached it either.
             found.update(await self._query(ahead, stale=False))
             for have in ahead:
                 found[have].final = True
@@ -167,7 +171,8 @@ class Feed:
             have: _Lacking(answer)
             for have, answer in zip(revisions, answers, strict=True)
         }
-        # Whoever has been sent any of these lacks nothing.
+        # After these events every subscriber is at the latest revision, so cache that
+        # too.
         latest = answers[0].revision
         found.setdefault(latest, _Lacking(Changes(latest, False, (), ())))
         return found
@@ -193,7 +198,7 @@ class Feed:
     # --- Keeping watchers company ----------------------------------------------------
 
     def _keep_alive(self) -> None:
-        """Tell each watcher that nothing has changed, or that this is not known."""
+        """Send each subscriber an empty event, marked stale if no leader is known."""
         events: dict[int, bytes] = {}
         for watcher in self._audience:
             revision = watcher.revision
@@ -218,9 +223,10 @@ class Feed:
 
 
 class _Lacking:
-    """What whoever has a certain revision lacks, encoded once.
+    """The changes since one revision, encoded at most once.
 
-    :ivar final: whether the leader says so: then a revision ahead of it is unknown.
+    :ivar is_linearizable: Whether they come from a linearizable read. If so, any higher
+        revision is invalid.
     """
 
     def __init__(self, changed: Changes) -> None:
@@ -232,7 +238,7 @@ class _Lacking:
         return _encode(self.changes)
 
     def behind(self, revision: int | None) -> bool:
-        """Say whether this source has less than a watcher of ``revision``."""
+        """Return whether this replica is behind a subscriber that has ``revision``."""
         return revision is not None and self.changes.revision < revision
 
 

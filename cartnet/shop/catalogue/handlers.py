@@ -1,5 +1,4 @@
-"""What the inventory answers about its items: to everybody, and to those who change
-them."""
+"""The inventory's handlers for reading and changing items."""
 
 from __future__ import annotations
 
@@ -43,16 +42,15 @@ T = TypeVar("T")
 
 
 class ItemCalls:
-    """Reads items, and has the log change them; any replica is a source of their feed.
+    """Handles catalogue calls. Any replica can serve ``watch_inventory``.
 
-    :ivar public: the methods for everybody.
-    :ivar internal: those for the cluster's processes alone.
-
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :ivar public: The handlers that any client may call, by call name.
+    :ivar internal: The handlers that only the cluster's processes may call.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     answering: Answering
-    """Who has these methods; it is made of them."""
+    """Set by the owner after construction, because it is built from these handlers."""
 
     def __init__(
         self,
@@ -63,7 +61,7 @@ class ItemCalls:
         broken: Callable[[Failure], None],
     ) -> None:
         self._logger = logger
-        # For everybody, and for the staff, which sees hidden items, too.
+        # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
             each: Feed(store, seams.clock, request_timeout, logger, broken, hidden=each)
             for each in (False, True)
@@ -81,12 +79,12 @@ class ItemCalls:
         }
 
     def applied(self) -> None:
-        """Have the watchers hear of what changed."""
+        """Notify the feeds that entries were applied."""
         for feed in self._feeds.values():
             feed.applied()
 
     def stop(self) -> None:
-        """Forget the watchers."""
+        """End all watches."""
         for feed in self._feeds.values():
             feed.stop()
 
@@ -102,8 +100,8 @@ class ItemCalls:
             return Watching(lambda sink: feed.subscribe(from_revision, sink))
 
         async def confirm() -> None:
-            # This replica may be a follower by now. It learns that a token was removed
-            # before it learns of any later change to an item.
+            # A stale read is enough, and also works on a follower. The replica applies
+            # a token's removal before any later change to an item.
             await self.answering.store.read(self._check_right(asked), stale=True)
 
         clock = self.answering.seams.clock
@@ -114,17 +112,19 @@ class ItemCalls:
         )
 
     async def _sees_hidden(self, asked: Asked) -> bool:
-        """Say whether hidden items are asked for, by somebody who may see them."""
+        """Return whether hidden items were requested. Raise if the caller may not see
+        them.
+        """
         if asked.args.all and not asked.caller.trusted:
             await self._confirm(asked)
         return bool(asked.args.all)
 
     async def _confirm(self, asked: Asked) -> None:
-        """See that who asks may change the catalogue."""
+        """Raise unless the caller has the right ``catalogue``."""
         await self.answering.read_now(asked, self._check_right(asked))
 
     def _check_right(self, asked: Asked) -> Callable[[Tables], None]:
-        """Make a query that raises unless the caller has the catalogue right."""
+        """Return a query that raises unless the caller has the right ``catalogue``."""
         session, now = self.answering.session(asked), self.answering.store.now()
 
         def query(tables: Tables) -> None:
@@ -166,11 +166,11 @@ class ItemCalls:
         )
 
     async def _operate(self, asked: Asked) -> object:
-        """Do what the operator asks, as the call's definition says."""
+        """Propose the catalogue command that the call's definition specifies."""
         session = None
-        # Without a session a reset comes from the admin line, through its process's
-        # proven connection; balancers pass no user's call on without one, or without
-        # having made sure of who it is.
+        # Only the cluster's processes can make these calls. A call without a session is
+        # either a reset from the admin line, or comes from a balancer that has checked
+        # the rights of `by`.
         resets = asked.request.call == "reset_inventory"
         if asked.request.session is not None or not (resets or asked.args.by):
             session = self.answering.session(asked)
@@ -188,7 +188,7 @@ class ItemCalls:
 
 
 def once_formed(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
-    """Make a query that refuses while the group has no items because it is new."""
+    """Wrap a query so that it fails until the group has been initialised."""
 
     def read(tables: Tables) -> T:
         if group_id(tables) is None:
@@ -199,7 +199,7 @@ def once_formed(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
 
 
 def _refuse_details(command: Command) -> None:
-    """Refuse what a follower of an older release could not apply."""
+    """Reject item fields that a follower on an older release could not apply."""
     if isinstance(command, PutItem | ChangeItem) and any(
         getattr(command, name) is not None for name in (*DETAILS, "by")
     ):

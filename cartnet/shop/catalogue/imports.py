@@ -1,5 +1,4 @@
-"""A catalogue that comes in as a whole: its parts are kept, then one entry has all of
-them count, or none."""
+"""Catalogue imports: parts are staged, then one log entry applies them all."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ PARTS_MISSING: Final = Refusal(
 )
 
 _OUTCOME: Final = -1
-"""Stands for a catalogue's parts once they count: whoever asks again is told."""
+"""The part number of the row that stores a finished import's result, for retries."""
 
 _encode = msgspec.json.Encoder().encode
 _ITEMS = msgspec.json.Decoder(tuple[StagedItem, ...])
@@ -31,7 +30,7 @@ _IMPORTED = msgspec.json.Decoder(Imported)
 
 
 def stage(tables: Tables, now: int, command: StageItems) -> Staged:
-    """Keep a part, and forget those that nobody has asked to count in time."""
+    """Store one part of an import, and delete the staged parts that have expired."""
     oldest = now - STAGED_SECONDS_MAX
     for old in tables.select(state.StagedItems, "staged_at < ?", oldest):
         tables.remove(old)
@@ -43,7 +42,7 @@ def stage(tables: Tables, now: int, command: StageItems) -> Staged:
 def apply(
     tables: Tables, index: int, now: int, command: ImportItems
 ) -> Imported | Refusal:
-    """Have all parts count, or say why not; again, say what came of it."""
+    """Apply all parts of an import, or reject it. A retry returns the stored result."""
     staged = tables.select(state.StagedItems, "batch = ? ORDER BY part", command.batch)
     if staged and staged[0].part == _OUTCOME:
         return _IMPORTED.decode(staged[0].items)
@@ -75,7 +74,7 @@ def _items_of(staged: list[state.StagedItems]) -> list[StagedItem]:
 def _judge(
     tables: Tables, items: list[StagedItem], *, replaces: bool
 ) -> Imported | Refusal:
-    """Say what will come of items, before anything is changed."""
+    """Validate an import and count its changes, without changing anything."""
     size = catalogue.Size() if replaces else catalogue.size(tables)
     seen: set[str] = set()
     added = unchanged = 0

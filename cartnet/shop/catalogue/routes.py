@@ -1,4 +1,4 @@
-"""The catalogue as a balancer serves it: out of its copy, or by the inventory."""
+"""A balancer's routes for catalogue calls, served from its cache or forwarded."""
 
 from __future__ import annotations
 
@@ -29,11 +29,10 @@ if TYPE_CHECKING:
 
 
 class CatalogueRoutes:
-    """Answers what is for sale, and passes the staff's changes on.
+    """Serves reads of the catalogue, and forwards changes to the inventory.
 
-    :ivar methods: by call.
-
-    :param catalogue: this balancer's copy of the inventory.
+    :ivar methods: The handlers, by call name.
+    :param catalogue: This balancer's cache of the catalogue.
     """
 
     def __init__(
@@ -49,7 +48,7 @@ class CatalogueRoutes:
         self._rights = rights
         self._catalogue = catalogue
         self._clock = clock
-        # For everybody, and for the staff, which sees hidden items, too.
+        # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
             each: CatalogueFeed(catalogue, clock, hidden=each) for each in (False, True)
         }
@@ -64,12 +63,14 @@ class CatalogueRoutes:
         }
 
     def stop(self) -> None:
-        """End the watches; the catalogue is its maker's affair."""
+        """End all watches. The cache is stopped by its owner."""
         for feed in self._feeds.values():
             feed.stop()
 
     async def _sees_hidden(self, asked: Asked) -> bool:
-        """Say whether hidden items are asked for, by somebody who may see them."""
+        """Return whether hidden items were requested. Raise if the caller may not see
+        them.
+        """
         if asked.args.all:
             session = asked.request.session
             await self._rights.confirm(session, "catalogue", asked.deadline)
@@ -82,7 +83,8 @@ class CatalogueRoutes:
             return {"revision": copy.revision, "items": copy.items, "stale": True}
         if asked.request.stale:
             return await self._routing.forward(asked, self._routing.inventory)
-        # Shared, since the answer is the largest there is.
+        # Concurrent callers share one read, because this response is the largest of
+        # all.
         return await self._items[hidden].ask(asked.deadline)
 
     async def _read_items(self, hidden: bool, deadline: float) -> msgspec.Raw:
@@ -113,7 +115,8 @@ class CatalogueRoutes:
             try:
                 await self._rights.confirm(asked.request.session, "catalogue", deadline)
             except Refused as refused:
-                # This watch outlasts an outage, as the public one does.
+                # Ignore other errors, so that the watch survives an outage like a
+                # public one.
                 if refused.code in ("unauthenticated", "forbidden"):
                     raise
 
@@ -128,18 +131,20 @@ class CatalogueRoutes:
         )
 
     async def _catch_up(self, asked: Asked) -> None:
-        """Bring the copy to where the inventory is: a watcher claims to be further."""
+        """Refresh the cache from the inventory, because a subscriber has a newer
+        revision.
+        """
         try:
             answer = await self._items[True].ask(asked.deadline)
         except Refused:
-            return  # The watcher gets what is known here, whole.
+            return  # The subscriber then gets the full catalogue from the cache.
         self._catalogue.advance(msgspec.json.decode(answer, type=Inventory))
 
     async def _change(self, asked: Asked) -> object:
-        """Have the inventory do what somebody of the staff asks for."""
+        """Forward a staff call to the inventory."""
         inventory, session = self._routing.inventory, asked.request.session
         if self._rights.concern(session):
-            # Of these it knows itself what they may do.
+            # The inventory checks the rights of its own sessions and API tokens.
             return await self._routing.forward(asked, inventory, write=True)
         try:
             by = await self._rights.confirm(session, "catalogue", asked.deadline)
@@ -151,12 +156,12 @@ class CatalogueRoutes:
         return await self._routing.vouch(asked, inventory, by)
 
     async def pass_on(self, asked: Asked) -> object:
-        """Have the inventory do a call of the staff's; some answer with all items."""
+        """Forward a staff call, then read the catalogue if the response needs it."""
         answer = await self._change(asked)
         if CALLS[asked.request.call].answer is not Items:
             return answer
         try:
-            # One reading for all whose changes are made by then, as many as they are.
+            # Concurrent changes share one read.
             return await self._items[True].ask(asked.deadline)
         except Refused as refused:
             raise Refused(

@@ -1,4 +1,4 @@
-"""The inventory's items: what there is, how much of it, and when it last changed."""
+"""Items in the inventory's state machine: their fields, stock and revisions."""
 
 from __future__ import annotations
 
@@ -38,12 +38,12 @@ INITIAL_ITEMS: Final = (
     Item("B", "Item B", 250, 100),
     Item("C", "Item C", 999, 100),
 )
-"""What a fresh inventory holds, and a reset one again; prices in cents."""
+"""The sample items of a new or reset inventory. Prices are in cents."""
 
 FULL: Final = Refusal(
     "too_large", f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items."
 )
-"""So releases before 0.4.0 say it."""
+"""The rejection for a full catalogue in format versions below 5."""
 
 STOCK_TOO_LARGE: Final = Refusal(
     "too_large", f"The stock of an item is at most {STOCK_MAX}."
@@ -53,25 +53,25 @@ STOCK_TOO_SMALL: Final = Refusal(
 )
 
 _RECENT: Final = "recent items"
-"""The note of a revision, and of all items that have changed after it, by id."""
+"""The cache key of a pair: a revision, and the items changed since then, by id."""
 
 _ITEM_BYTES: Final = 150
-"""What an item takes of a line at most, besides its texts."""
+"""An upper bound on an item's encoded size in bytes, without its strings."""
 
 _encode = msgspec.json.Encoder().encode
 
 
 class Size(NamedTuple):
-    """How large a catalogue is.
+    """The size of a catalogue.
 
-    :ivar length: how many bytes of a line its items take at most.
+    :ivar length: An upper bound on the encoded size of its items, in bytes.
     """
 
     items: int = 0
     length: int = 0
 
     def with_change(self, old: state.Item | None, new: state.Item | None) -> Size:
-        """Return it with one item in another's place."""
+        """Return the size after ``old`` is replaced with ``new``."""
         items, length = self
         for item, sign in ((old, -1), (new, 1)):
             if item is not None and not item.removed:
@@ -81,7 +81,9 @@ class Size(NamedTuple):
 
     @property
     def refusal(self) -> Refusal | None:
-        """Why no catalogue may be that large, if it may not."""
+        """The rejection for a catalogue of this size, or None if it is within the
+        limits.
+        """
         if self.items > CATALOGUE_ITEMS_MAX:
             return Refusal(
                 "too_large",
@@ -106,7 +108,7 @@ def _length(item: state.Item) -> int:
 
 
 def revision(tables: Tables) -> int:
-    """Return the log index of the last change of any item; 0 before the first."""
+    """Return the log index of the latest change to any item, or 0 if there is none."""
     latest: int | None = tables.notes.get(state.Item)
     if latest is None:
         tables.flush()
@@ -117,7 +119,7 @@ def revision(tables: Tables) -> int:
 
 
 def shown(item: state.Item) -> Item:
-    """Return an item as everybody gets it."""
+    """Convert an item row to a response."""
     return Item(
         item.item,
         item.name,
@@ -133,9 +135,9 @@ def shown(item: state.Item) -> Item:
 
 
 def items(tables: Tables, *, hidden: bool = True) -> Inventory:
-    """Return all items by id, and their revision.
+    """Return all items, sorted by id, and the current revision.
 
-    :param hidden: whether those are among them that only the staff sees.
+    :param hidden: Whether to include hidden items.
     """
     found = tables.select(state.Item, "removed = 0 ORDER BY item")
     listed = [shown(item) for item in found if hidden or not item.hidden]
@@ -145,17 +147,17 @@ def items(tables: Tables, *, hidden: bool = True) -> Inventory:
 def changes(
     tables: Tables, from_revision: int | None, *, hidden: bool = True
 ) -> Changes:
-    """Return what someone with the items of ``from_revision`` lacks.
+    """Return the changes since ``from_revision``.
 
-    Everything (``full``) where that is ``None``, lies ahead or before a restore, or
-    where more has come and gone since than a catalogue holds: removed items stay as
-    rows, and all of them might not fit a line.
+    Return the full catalogue if that revision is None, in the future or from before a
+    restore. Also do so if more items have changed than a catalogue can hold: removed
+    items keep their rows, so the list might not fit in one response.
     """
     latest = revision(tables)
     oldest = max(0, latest - REVISIONS_BEHIND_MAX)
     if from_revision is None or not oldest <= from_revision <= latest:
         return Changes(latest, True, items(tables, hidden=hidden).items, ())
-    # Sorted here, or SQLite would go through all items in the order of their ids.
+    # Sort here. With ORDER BY, SQLite would scan all items by id.
     changed = sorted(_changed(tables, from_revision), key=lambda item: item.item)
     if len(changed) > CATALOGUE_ITEMS_MAX:
         return Changes(latest, True, items(tables, hidden=hidden).items, ())
@@ -172,7 +174,7 @@ def changes(
 
 
 def _changed(tables: Tables, after: int) -> list[state.Item]:
-    """Return the items of later revisions: from memory, for watchers that keep up."""
+    """Return the items changed after a revision. Recent changes come from memory."""
     recent = tables.notes.get(_RECENT)
     if recent is None or after < recent[0]:
         return tables.select(state.Item, "revision > ?", after)
@@ -180,13 +182,13 @@ def _changed(tables: Tables, after: int) -> list[state.Item]:
 
 
 def find(tables: Tables, item: str) -> Item | None:
-    """Return the item, or ``None`` where there is none (any more)."""
+    """Return an item, or None if it does not exist or was removed."""
     found = tables.get(state.Item, item)
     return None if found is None or found.removed else shown(found)
 
 
 def described(tables: Tables, item: Item) -> DescribedItem:
-    """Return an item with what its page says of it."""
+    """Return an item together with its description."""
     said = tables.get(state.Description, item.id)
     return DescribedItem(
         **asdict(item), description=None if said is None else said.text
@@ -194,7 +196,7 @@ def described(tables: Tables, item: Item) -> DescribedItem:
 
 
 def listing(tables: Tables, after: str | None, length_max: int) -> DescribedItems:
-    """Return the items after one with all that is known of them, as far as they fit."""
+    """Return up to ``length_max`` bytes of described items, after item ``after``."""
     listed: list[DescribedItem] = []
     length = 0
     rows = tables.select(
@@ -210,7 +212,7 @@ def listing(tables: Tables, after: str | None, length_max: int) -> DescribedItem
 
 
 def size(tables: Tables) -> Size:
-    """Return how large the catalogue is."""
+    """Return the current size of the catalogue."""
     known: Size | None = tables.notes.get(Size)
     if known is None:
         known = Size()
@@ -226,10 +228,11 @@ def size(tables: Tables) -> Size:
 def changed(
     tables: Tables, index: int, command: PutItem | ChangeItem | StagedItem
 ) -> tuple[state.Item | None, state.Item]:
-    """Return the item that a command is about, as it is and as it will be.
+    """Return an item's row before and after a command, without storing anything.
 
-    What the command does not say stays, and is empty where the item is new. Its first
-    stock ever is its initial one, the rest are the operator's changes.
+    Fields that the command omits keep their value, or are empty in a new item. The
+    first stock that an id ever gets is its ``initial_stock``; later changes count
+    towards ``operator_changes``.
     """
     old = tables.get(state.Item, command.item)
     present = old is not None and not old.removed
@@ -262,7 +265,9 @@ def changed(
 
 
 def _said(text: str | None, before: str | None) -> str | None:
-    """Nothing is said: as before; an empty text takes it away."""
+    """Return a field's new value: None keeps the old one, and an empty string clears
+    it.
+    """
     return before if text is None else text or None
 
 
@@ -277,9 +282,9 @@ def put(
     *,
     fits: bool = False,
 ) -> Refusal | None:
-    """Make an item, or set what is said of the one there is.
+    """Create an item, or update the given fields of an existing one.
 
-    :param fits: there is room for it, once all that comes with it is done.
+    :param skip_size_check: Set by an import, which has already checked its final size.
     """
     old, new = changed(tables, index, command)
     if old is not None and not differs(tables, old, new, command):
@@ -295,7 +300,7 @@ def put(
 
 
 def _no_room(tables: Tables, wanted: Size, old: state.Item | None) -> Refusal | None:
-    """Refuse what is too much, as all replicas of the group's version do."""
+    """Reject a catalogue that is too large for the group's format version."""
     if version(tables) >= versions.DESCRIBED:
         return wanted.refusal
     return FULL if old is None and wanted.items > CATALOGUE_ITEMS_MAX else None
@@ -307,7 +312,7 @@ def differs(
     new: state.Item,
     command: PutItem | ChangeItem | StagedItem,
 ) -> bool:
-    """Say whether a command changes an item, or what its page says."""
+    """Return whether a command changes an item or its description."""
     if shown(old) != shown(new):
         return True
     if command.description is None:
@@ -317,7 +322,7 @@ def differs(
 
 
 def _describe(tables: Tables, item: str, text: str) -> None:
-    """Set what an item's page says of it; an empty text is none."""
+    """Set an item's description. An empty string deletes it."""
     if text:
         tables.put(state.Description(item, text))
     elif (said := tables.get(state.Description, item)) is not None:
@@ -325,7 +330,7 @@ def _describe(tables: Tables, item: str, text: str) -> None:
 
 
 def set_stock(tables: Tables, index: int, item: Item, stock: int) -> Refusal | None:
-    """Set the stock of an item, as just found, for the operator."""
+    """Set the stock of an existing item, and count the difference as a staff change."""
     if stock < 0:
         return STOCK_TOO_SMALL
     if stock > STOCK_MAX:
@@ -340,7 +345,7 @@ def set_stock(tables: Tables, index: int, item: Item, stock: int) -> Refusal | N
 
 
 def remove(tables: Tables, index: int, item: str) -> None:
-    """Take an item out of the catalogue; what was in stock is the operator's change."""
+    """Mark an item as removed, and write its stock off as a staff change."""
     old = _known(tables, item)
     gone = replace(
         old,
@@ -354,7 +359,7 @@ def remove(tables: Tables, index: int, item: str) -> None:
 
 
 def reset(tables: Tables, index: int) -> None:
-    """Go back to the initial items; others are removed."""
+    """Restore the sample items, and remove all others."""
     initial = {item.id: item for item in INITIAL_ITEMS}
     present = {item.id: item for item in items(tables).items}
     for item in sorted(present.keys() - initial.keys()):
@@ -372,7 +377,7 @@ def reset(tables: Tables, index: int) -> None:
 
 
 def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
-    """Take items out of stock, which is known to have them."""
+    """Deduct sold units from stock. The caller has checked that there are enough."""
     for item, quantity in lines:
         old = _known(tables, item)
         assert old.stock >= quantity, "nothing is sold that is not there (S7)"
@@ -380,9 +385,10 @@ def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
 
 
 def take_back(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
-    """Put what was sold back into stock.
+    """Put sold units back into stock.
 
-    What there is no room for, or no item any more, is the operator's change (S7).
+    Units that exceed ``STOCK_MAX``, or whose item was removed, are written off as a
+    staff change (S7).
     """
     for item, quantity in lines:
         old = _known(tables, item)
@@ -399,7 +405,7 @@ def take_back(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> N
 
 
 def write(tables: Tables, old: state.Item | None, new: state.Item) -> None:
-    """Put an item in place of what it was."""
+    """Store an item's new row, and update the cached size of the catalogue."""
     known: Size | None = tables.notes.get(Size)
     if known is not None:
         tables.note(Size, known.with_change(old, new))

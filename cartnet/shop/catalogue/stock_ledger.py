@@ -1,8 +1,8 @@
-"""Whether stock is conserved (S7): what was put in and what is left, against what sold.
+"""Checks that stock is conserved (S7).
 
-For each item ever known, ``initial + operator's changes - stock`` is the sum of its
-quantities over all takings that were not returned. A look that goes on from the one
-before reads only what is new since: takings, returns, and items by their revisions.
+For every item that has ever existed, ``initial_stock + operator_changes - stock`` must
+equal its units in all allocations that were not restocked. The check is incremental: it
+reads only the allocations, restocks and items that are new since the previous check.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ if TYPE_CHECKING:
 
 
 class Balance(msgspec.Struct, frozen=True):
-    """Whether the stock of every item adds up.
+    """The result of a stock conservation check.
 
-    :ivar items: how many there are, the removed ones included.
-    :ivar revision: the inventory's, of which this is true.
+    :ivar items: The number of items checked, including removed ones.
+    :ivar revision: The inventory's revision at the time of the check.
     """
 
     conserved: bool
@@ -33,15 +33,15 @@ class Balance(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Books:
-    """Every item's books, as of a revision of the inventory.
+    """The running totals for every item, as of one revision of the inventory.
 
-    Rows are numbered anew by a snapshot: no books are carried over one.
+    Installing a snapshot renumbers the rows, so the ledger must be discarded then.
 
-    :ivar gone: how much of each item is missing from what was put in; -1 where its
-        stock is below zero.
-    :ivar sold: how much of each was taken, by the lines up to ``through_row``, less
-        what has come back, by the returns up to ``through_return``.
-    :ivar wrong: the items of which these differ.
+    :ivar gone: The units of each item that have left the stock; -1 if its stock is
+        negative.
+    :ivar sold: The units of each item in the allocation lines up to ``through_row``,
+        minus those in the restocks up to ``through_return``.
+    :ivar wrong: The items for which ``gone`` and ``sold`` differ.
     """
 
     revision: int = 0
@@ -57,7 +57,7 @@ class Books:
 
 
 def look(tables: Tables, before: Books) -> Books:
-    """Return the books as they are now."""
+    """Return the ledger ``before``, updated with everything that has changed since."""
     cursor = tables.cursor
     cursor.execute(
         "SELECT item, CASE WHEN stock < 0 THEN -1"
@@ -104,6 +104,6 @@ def look(tables: Tables, before: Books) -> Books:
 
 
 def _last_row(cursor: Cursor, table: str) -> int:
-    cursor.execute(f"SELECT COALESCE(MAX(rowid), 0) FROM {table}")  # noqa: S608 (ours)
+    cursor.execute(f"SELECT COALESCE(MAX(rowid), 0) FROM {table}")  # noqa: S608 (the table name is a constant)
     last: int = cursor.fetchone()[0]
     return last

@@ -1,8 +1,8 @@
-"""The decision of a checkout: one entry takes all its lines from stock, or none (S8).
+"""Stock allocation: one log entry allocates all lines of an order, or none (S8).
 
-A decision is remembered by the order's shard and index, so that asking again, or late,
-or twice at once, changes nothing: takings for ever, refusals until the shard reports
-the order as finished.
+Decisions are stored by the order's shard and log index, so repeated, late or concurrent
+requests change nothing. Allocations are kept permanently, and rejections until the
+shard reports the order as finished.
 """
 
 from __future__ import annotations
@@ -57,10 +57,11 @@ _REFUSAL: msgspec.json.Decoder[OutOfStock | PriceChanged] = msgspec.json.Decoder
 
 
 def decide(tables: Tables, index: int, now: int, take: Take) -> Decision | Refusal:
-    """Take an order's lines out of stock, or say why not; or repeat what was said.
+    """Allocate stock for an order or reject it, or return the stored decision.
 
-    Stock is looked at before prices. An item that is not there has stock 0. What was
-    said of other lines is not repeated: the order is refused, and stays undecided.
+    Stock is checked before prices, and an unknown item has no stock. If the stored
+    decision is for different lines, the command is rejected and the order stays
+    pending.
     """
     assert take.lines, "an order has lines"
     assert all(line.quantity > 0 for line in take.lines), "no line puts stock back"
@@ -88,7 +89,9 @@ def decide(tables: Tables, index: int, now: int, take: Take) -> Decision | Refus
 
 
 def _finish(tables: Tables, group_id: str, reported: int) -> int:
-    """Note up to which index a shard's orders are finished; forget their refusals."""
+    """Record up to which index a shard's orders are finished, and drop their
+    rejections.
+    """
     known = tables.get(FinishedOrders, group_id)
     if known is not None and reported <= known.finished_index:
         return known.finished_index
@@ -106,14 +109,16 @@ def _finish(tables: Tables, group_id: str, reported: int) -> int:
 
 
 def know_none(tables: Tables, group_id: str) -> None:
-    """Take it that nothing is remembered of a shard's orders: the next one is new."""
+    """Cache that no decision is stored for a shard, so that the next order counts as
+    new.
+    """
     tables.know(FinishedOrders(group_id, 0))
     tables.note((RefusedTake, group_id), {})
     tables.note((Taking, group_id), 0)
 
 
 def _refused(tables: Tables, group_id: str) -> dict[int, RefusedTake]:
-    """What is remembered of a shard's refused orders, by their indexes: few."""
+    """Return a shard's stored rejections by log index. There are only a few."""
     refused: dict[int, RefusedTake] | None = tables.notes.get((RefusedTake, group_id))
     if refused is None:
         known = tables.select(
@@ -125,10 +130,10 @@ def _refused(tables: Tables, group_id: str) -> dict[int, RefusedTake]:
 
 
 def _last_taken(tables: Tables, group_id: str) -> int:
-    """Return the highest index of a shard's taken orders: new ones have higher ones."""
+    """Return the highest log index among a shard's allocated orders."""
     last: int | None = tables.notes.get((Taking, group_id))
     if last is None:
-        # Whoever records one asks for this first: all are as written.
+        # No flush is needed: recording an allocation fills this cache first.
         tables.cursor.execute(
             "SELECT COALESCE(MAX(order_index), 0) FROM takings WHERE group_id = ?",
             (group_id,),
@@ -139,7 +144,7 @@ def _last_taken(tables: Tables, group_id: str) -> int:
 
 
 def _is_about(decision: Taken | OutOfStock | PriceChanged, take: Take) -> bool:
-    """Say whether an order of these lines can have got this decision."""
+    """Return whether a stored decision matches the lines of the request."""
     asked = [(line.item, line.quantity) for line in take.lines]
     match decision:
         case Taken() | PriceChanged():
@@ -154,7 +159,7 @@ def _is_about(decision: Taken | OutOfStock | PriceChanged, take: Take) -> bool:
 def _decided(
     tables: Tables, group_id: str, order_index: int
 ) -> Taken | OutOfStock | PriceChanged | None:
-    """Return the decision that is remembered for an order."""
+    """Return the stored decision for an order, or None."""
     taking = None
     if order_index <= _last_taken(tables, group_id):
         taking = tables.get(Taking, (group_id, order_index))
@@ -175,7 +180,7 @@ def _decided(
 
 
 def _judge(tables: Tables, now: int, take: Take) -> Taken | OutOfStock | PriceChanged:
-    """Decide an order that is new: stock first, then prices."""
+    """Decide a new order without changing anything. Stock is checked first."""
     found: list[tuple[TakeLine, Item]] = []
     shortages: list[Shortage] = []
     for line in take.lines:
@@ -238,7 +243,7 @@ def share_of_tax(total: int, rate: int) -> int:
 def take_back(
     tables: Tables, index: int, now: int, command: TakeBack
 ) -> Nothing | Refusal:
-    """Put an order's lines back into stock, however often it is asked for."""
+    """Put an order's lines back into stock, unless that has already been done."""
     taking = tables.get(Taking, (command.group_id, command.index))
     if taking is None:
         return NOT_TAKEN
@@ -251,7 +256,7 @@ def take_back(
 
 
 def _number(tables: Tables) -> int:
-    """Count an order on: people know it by that."""
+    """Assign the next order number."""
     counts = tables.get(OrderCounts, 1) or OrderCounts()
     tables.put(replace(counts, numbers=counts.numbers + 1))
     return counts.numbers + 1

@@ -1,4 +1,4 @@
-"""Finishes what a shard's orders have begun in the inventory, on its leader."""
+"""The coordinator, which drives checkout and restock sagas on a shard's leader."""
 
 from __future__ import annotations
 
@@ -53,12 +53,13 @@ if TYPE_CHECKING:
 
 
 class DeposedError(Exception):
-    """This replica leads no longer: another coordinator finishes the order."""
+    """This replica is no longer the leader. The next leader finishes the order."""
 
 
 _Way = tuple[type[CheckoutBegun] | type[ReturnBegun], str]
-"""Which of an order's ways it is. It may be cancelled before the coordinator knows that
-its checkout has ended."""
+"""A saga's kind and order id. The id alone is not enough, because an order can be
+cancelled before the coordinator knows that its checkout has finished.
+"""
 
 
 def _way(begun: CheckoutBegun | ReturnBegun) -> _Way:
@@ -66,7 +67,7 @@ def _way(begun: CheckoutBegun | ReturnBegun) -> _Way:
 
 
 class _Settlement:
-    """One order's way under this coordinator, and those who wait for its end."""
+    """A saga that this coordinator is running, and the callers that wait for it."""
 
     def __init__(self, saga: Checkout | Return) -> None:
         self.order = saga.begun.order
@@ -81,21 +82,21 @@ class _Settlement:
         return waiter
 
     def end(self) -> None:
-        """Tell the waiters what came of it."""
+        """Pass the saga's outcome to the waiters."""
         outcome = self.saga.outcome
         assert outcome is not None, "a settlement ends with an outcome"
         for waiter in self._taken():
             waiter.callback(outcome)
 
     def abandon(self) -> None:
-        """Stop, and tell the waiters."""
+        """Cancel the saga, and fail the waiters with :class:`LeadershipLostError`."""
         if self.work is not None:
             self.work.cancel()
         for waiter in self._taken():
             waiter.errback(DeposedError())
 
     def _taken(self) -> Iterator[Deferred[Outcome]]:
-        # One by one: hearing of it, a waiter may cancel another.
+        # Pop one at a time, because a waiter's callback may cancel another waiter.
         while self._waiters:
             yield self._waiters.pop(0)
 
@@ -105,14 +106,14 @@ class _Settlement:
 
 
 class Coordinator:
-    """Runs each order's saga, a checkout's or a return's, while this replica leads.
+    """Runs the checkout and restock sagas while this replica is the leader.
 
-    Any number of coordinators may believe that they lead, and their messages may come
-    late: the inventory decides an order once, and the shard finishes it once. One
-    coordinator has at most one settlement of an order in hand. No step needs a timer:
-    the store and the inventory's client each give up in time.
+    It is safe for several coordinators to believe that they lead, and for their
+    messages to arrive late: the inventory decides an order once, and the shard finishes
+    it once. One coordinator never runs the same saga twice at a time. Steps need no
+    timers, because the store and the inventory's client have their own timeouts.
 
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -146,21 +147,21 @@ class Coordinator:
 
     @property
     def decides(self) -> bool:
-        """Whether the inventory has decided an order of this replica's just now."""
+        """Whether the inventory has just decided one of this replica's orders."""
         return (
             self._decided_at is not None
             and self._clock.seconds() - self._decided_at < DECISION_FRESH_SECONDS
         )
 
     def led(self) -> None:
-        """Begin: this replica leads, and has applied all that former leaders began."""
+        """Start work. This replica has applied all entries of the previous leaders."""
         assert not self._leads, "a leader is deposed before it leads again"
         self._leads = True
         self._leading = Deferred.fromCoroutine(self._lead())
         self._leading.addErrback(self._failed)
 
     def deposed(self) -> None:
-        """Stop at once; who waits is told that this replica leads no longer."""
+        """Stop at once, and fail all waiters with :class:`LeadershipLostError`."""
         self._leads = False
         leading, self._leading = self._leading, None
         if leading is not None:
@@ -170,9 +171,10 @@ class Coordinator:
             settlement.abandon()
 
     def settle(self, begun: CheckoutBegun | ReturnBegun) -> Deferred[Outcome]:
-        """Bring an order to its end; fire with what came of it.
+        """Run an order's saga to its end, and fire with the outcome.
 
-        Fails with :class:`DeposedError`. Cancelling stops the wait, not the work.
+        The Deferred fails with :class:`LeadershipLostError` if this replica steps down.
+        Cancelling it stops the wait, but not the saga.
         """
         if not self._leads:
             return fail(DeposedError())
@@ -191,9 +193,9 @@ class Coordinator:
         return Checkout(begun, self._terms if can_take else None)
 
     def ended(self, order: str) -> Deferred[Outcome | None]:
-        """Fire once ``order``, which this replica has seen pending, is not any more.
+        """Fire once ``order``, which this replica has seen as pending, is finished.
 
-        Fails with :class:`DeposedError`.
+        The Deferred fails with :class:`LeadershipLostError` if this replica steps down.
         """
         return Deferred.fromCoroutine(self._ended(order))
 
@@ -212,7 +214,7 @@ class Coordinator:
         settlement = self._settlements.get(checkout)
         return None if settlement is None else await settlement.wait()
 
-    # --- Finding what was begun ------------------------------------------------------
+    # --- Finding unfinished orders ---------------------------------------------------
 
     async def _lead(self) -> None:
         while True:
@@ -223,15 +225,16 @@ class Coordinator:
                     "cannot read the pending orders: {message}",
                     message=refused.message,
                 )
-            # An order whose caller never heard that it began is found here.
+            # Scan periodically, to find orders whose handler never got the proposal's
+            # result.
             await pause(self._clock, SURVEY_SECONDS)
 
     async def _survey(self) -> None:
-        """Take up every order that is pending, or whose stock is to go back."""
-        # What this replica has applied is enough: it holds all that former leaders
-        # began, and to take up a finished order again does no harm.
+        """Start a saga for every order that is pending or due to be restocked."""
+        # A stale read is enough. It includes everything that previous leaders began,
+        # and running a finished order's saga again is harmless.
         now, last = self._store.now(), self._surveyed
-        # Nothing else bounds a stale read, which waits for the disk.
+        # A stale read waits for the disk and has no timeout of its own.
         reading = self._store.read(
             lambda tables: _survey(tables, now, last), stale=True
         )
@@ -248,7 +251,7 @@ class Coordinator:
             if _way(returning) not in self._settlements:
                 self._begin(_Settlement(Return(returning, found=True)))
 
-    # --- Finishing one ---------------------------------------------------------------
+    # --- Running one saga ------------------------------------------------------------
 
     def _begin(self, settlement: _Settlement) -> None:
         way = settlement.way
@@ -272,7 +275,8 @@ class Coordinator:
                         await self._check_out(saga)
                 break
             except (Refused, msgspec.MsgspecError) as error:
-                # An answer that cannot be read comes from another version.
+                # A response that cannot be decoded comes from another release, so retry
+                # it too.
                 self._logger.info(
                     "order {order} stays pending for now: {why}",
                     order=settlement.order,
@@ -285,7 +289,7 @@ class Coordinator:
                 seconds_min=SETTLEMENT_RETRY_SECONDS_MIN,
                 seconds_max=SETTLEMENT_RETRY_SECONDS_MAX,
             )
-            # Without a turn: some orders may never be decided.
+            # Wait without holding a slot, because some orders may never be decided.
             await pause(self._clock, backoff.next())
         del self._settlements[settlement.way]
         self._settled.append(settlement.way)
@@ -321,7 +325,7 @@ class Coordinator:
                 assert_never(command)
 
     def _ask(self, command: Take | TakeBack) -> Deferred[msgspec.Raw]:
-        """Have the inventory do a command, by the call of its name."""
+        """Send a command to the inventory, as the call named by its tag."""
         fields = msgspec.to_builtins(command).items()
         args = {name: value for name, value in fields if value is not None}
         return self._inventory.call(
@@ -357,10 +361,11 @@ def _late() -> Refused:
 
 @dataclass(frozen=True)
 class _Survey:
-    """What was found.
+    """The result of a scan for unfinished orders.
 
-    :ivar last_order: each checkout that begins, and each new hold, changes it.
-    :ivar due_at: the log time at which the next hold ends.
+    :ivar last_order: The shard's counters, which change with every new checkout or
+        hold.
+    :ivar due_at: The log time at which the next hold expires.
     """
 
     group_id: str | None
@@ -379,7 +384,8 @@ def _survey(tables: Tables, now: int, last: _Survey | None) -> _Survey:
         and not last.pending
         and time < last.due_at
     ):
-        return last  # A search would have the tables written first, for nothing.
+        # Nothing has changed, so avoid a search, which would force a flush.
+        return last
     return _Survey(
         group_id(tables),
         orders.finished_index(tables),

@@ -1,4 +1,4 @@
-"""What two groups tell each other about an order, whoever passes it on."""
+"""Builds the commands that pass between a shard and the inventory, for both engines."""
 
 from __future__ import annotations
 
@@ -17,10 +17,11 @@ if TYPE_CHECKING:
 def taking(
     group_id: str, begun: CheckoutBegun, finished: int, terms: Terms | None
 ) -> Take:
-    """Return what the inventory is asked for a pending order.
+    """Build the inventory's command for a pending order.
 
-    :param group_id: the shard's, all of whose orders up to ``finished`` are finished.
-    :param terms: the shop's; None where the shard cannot take them yet.
+    :param group_id: The shard's id.
+    :param finished: All orders of the shard up to this log index are finished.
+    :param terms: The shop's terms; None if the shard's format version predates them.
     """
     take = Take(group_id, begun.index, begun.lines, begun.expected_total, finished)
     if terms is None:
@@ -37,11 +38,11 @@ def taking(
 def finishing(
     begun: CheckoutBegun, decision: Decision, terms: Terms | None
 ) -> FinishCheckout:
-    """Return what the shard is told of the inventory's decision."""
+    """Build the shard's command that applies the inventory's decision."""
     payment_seconds = 0 if terms is None else terms.payment_seconds
     return FinishCheckout(begun.order, decision, payment_seconds)
 
 
 def returning(begun: ReturnBegun) -> TakeBack:
-    """Return what the inventory is asked for a cancelled order."""
+    """Build the inventory's command for a cancelled order."""
     return TakeBack(begun.order.rpartition("-")[0], begun.index)

@@ -1,8 +1,8 @@
-"""One order's way through two groups: what comes next, and what it came to.
+"""The checkout and restock sagas: an order's next step, and its outcome.
 
-A checkout is decided by one entry in the inventory's log, and so is a return. Each way
-has two steps, and each step may be done again by anybody at any time: asking once more
-brings the same answer, and finishing once more changes nothing.
+A checkout is decided by one entry in the inventory's log, and so is a restock. Each
+saga has two steps, and any coordinator may repeat either step at any time: the
+inventory returns the same decision again, and finishing an order again changes nothing.
 """
 
 from __future__ import annotations
@@ -38,73 +38,79 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Superseded:
-    """Another coordinator has finished the order, and its shard's log knows how."""
+    """Another coordinator has finished the order, and the outcome is in the shard's
+    log.
+    """
 
 
 Outcome: TypeAlias = Order | Refusal | Superseded
 
 
 class Checkout:
-    """One pending order, on its way.
+    """The saga of one pending order.
 
-    :ivar decision: the inventory's, once it is known.
-    :ivar outcome: what its caller is told, once the shard's log has it.
+    :ivar decision: The inventory's decision, once it is known.
+    :ivar outcome: The result for the caller, once the shard has applied the decision.
     """
 
     def __init__(self, begun: CheckoutBegun, terms: Terms | None = None) -> None:
-        """:param terms: the shop's; None where the shard cannot take them yet."""
+        """:param terms: The shop's terms; None if the shard's format version predates
+        them.
+        """
         self.begun = begun
         self._terms = terms
         self.decision: Decision | None = None
         self.outcome: Outcome | None = None
 
     def next(self, group_id: str, finished: int) -> Take | FinishCheckout | None:
-        """Return the command that comes next: the inventory's, the shard's, or none.
+        """Return the next command, for the inventory or the shard, or None when done.
 
-        ``group_id`` is the shard's; all its orders up to ``finished`` are finished.
+        ``group_id`` is the shard's id. All its orders up to ``finished`` are finished.
         """
         if self.outcome is not None:
             return None
         begun = self.begun
         if self.decision is not None:
             return finishing(begun, self.decision, self._terms)
-        # An order that is found pending in a read that has been overtaken may be
-        # finished by now, and counted in; it does not report itself, all the same.
+        # If an outdated read found this order pending, `finished` may already include
+        # it. An order must never report itself as finished.
         return taking(group_id, begun, min(finished, begun.index - 1), self._terms)
 
     def decided(self, decision: Decision) -> None:
-        """The inventory has answered."""
+        """Record the inventory's decision."""
         assert self.decision is None, "an order is decided once"
         self.decision = decision
 
     def finished(self, answer: Answer) -> None:
-        """The shard's log has the decision, from this coordinator or from another."""
+        """Record the shard's result. Another coordinator may have been first."""
         assert self.decision is not None, "what is finished has been decided"
         assert self.outcome is None, "an order is finished once"
         if isinstance(answer, Order | Refusal):
             self.outcome = answer
         else:
-            # It was not pending any more: a former proposal of this coordinator was
-            # applied though its answer was lost, or another coordinator came first.
-            # Both had the same decision, unless the inventory had forgotten it by now.
+            # The order was no longer pending: an earlier proposal was applied although
+            # its result was lost, or another coordinator was faster. Both had the same
+            # decision, unless the inventory has forgotten it since.
             self.outcome = outcome_of(self.decision)
 
 
 class Return:
-    """One cancelled order, whose lines go back into stock.
+    """The saga that puts the lines of one cancelled order back into stock.
 
-    :ivar outcome: the order as it is then.
+    :ivar outcome: The order after the restock.
     """
 
     def __init__(self, begun: ReturnBegun, *, found: bool = False) -> None:
-        """:param found: by its time alone: it may be to be cancelled first."""
+        """:param from_scan: Whether a scan found its hold expired, so it may need
+        cancelling.
+        """
         self.begun = begun
         self.outcome: Outcome | None = None
         self._found = found
         self._returned = False
 
     def next(self) -> ExpireOrder | TakeBack | FinishReturn | None:
-        """Return the command that comes next."""
+        """Return the next command, or None when done."""
         if self.outcome is not None:
             return None
         if self._found:
@@ -114,11 +120,11 @@ class Return:
         return returning(self.begun)
 
     def returned(self) -> None:
-        """The inventory has the lines."""
+        """Record that the inventory has restocked the lines."""
         self._returned = True
 
     def finished(self, answer: Answer) -> None:
-        """The shard's log has done its step."""
+        """Record the shard's result for the last command."""
         if self._found and isinstance(answer, ReturnBegun):
             self._found = False
         else:
@@ -126,7 +132,7 @@ class Return:
 
 
 def outcome_of(decision: Decision) -> Outcome:
-    """Say what a decision means for the caller of an order that is not there."""
+    """Return the outcome that a decision implies, if the order itself is gone."""
     match decision:
         case OutOfStock():
             return out_of_stock(decision)

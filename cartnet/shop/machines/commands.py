@@ -1,9 +1,12 @@
-"""What the replicated logs hold: each machine's commands, as they stand in an entry.
+"""Base classes for the commands in the replicated logs.
 
-Times, ids, hashes and random choices are in the command, decided by the leader; form
-has been checked before a command is made (:mod:`cartnet.shop.api.arguments`). Prices
-and totals are integer minor units (cents). A ``session`` is the SHA-256 of its token,
-in hex; a ``key`` is the caller's idempotency key, or null where none was given.
+Each feature defines its own commands in its ``commands.py``. The leader validates a
+call's arguments before it builds a command, and puts every time, id, hash and random
+choice into the command, so that applying it is deterministic.
+
+In all commands, prices and totals are integers in minor units (cents). ``session`` is
+the SHA-256 of a session token, in hex. ``key`` is the caller's idempotency key, or
+null.
 """
 
 from __future__ import annotations
@@ -24,25 +27,27 @@ class Command(
     tag_field="do",
     omit_defaults=True,
 ):
-    """The base of every command; the tag names it in the log.
+    """Base class of all commands. The tag identifies the command in the log.
 
-    What has its default is left out. So a field that a later version adds, with a
-    default, stops no follower of an older release, as long as nobody uses it.
+    Fields that have their default value are not encoded. A follower on an older release
+    can therefore decode a command with a new optional field, as long as that field is
+    unused.
 
-    :cvar since: the first version that has the command.
+    :cvar since: The first format version that supports the command.
     """
 
     since: ClassVar[int] = versions.FIRST
 
 
 class KeyedCommand(Command, frozen=True):
-    """What a user does, perhaps under a key: then it is done once (S6).
+    """A command that is executed at most once per idempotency key (S6).
 
-    Each has the user's ``session`` and the ``key`` first, then the call's arguments.
+    Its fields are ``session`` and ``key``, followed by the call's arguments.
 
-    :cvar call: the call that asks for it.
-    :cvar covered: the arguments that the key covers: with others it is another call's.
-        None where no key is kept, since the call is done once by its nature.
+    :cvar call: The name of the API call that creates this command.
+    :cvar key_fields: The fields that are stored with the key. Reusing the key with
+        other values is a conflict. Empty if the command has no arguments, or is
+        naturally idempotent and stores no key.
     """
 
     call: ClassVar[str]
@@ -52,18 +57,18 @@ class KeyedCommand(Command, frozen=True):
     key: str | None
 
     def arguments(self) -> list[Any]:
-        """Return what the key stands for."""
+        """Return the argument values that are stored with the idempotency key."""
         return [getattr(self, name) for name in self.covered]
 
 
 class Found(Command, frozen=True, tag="found"):
-    """The group's first command: its random id, and what a fresh machine holds."""
+    """Give a new group its random id and initial state. This is its first command."""
 
     group_id: str
 
 
 class NoteAhead(Command, frozen=True, tag="note_ahead"):
-    """Log time is ``by`` seconds more ahead of the members' clocks than was noted."""
+    """Record that log time has moved another ``by`` seconds ahead of the clocks."""
 
     by: int
 
@@ -77,11 +82,8 @@ class RecordCurrency(Command, frozen=True, tag="record_currency"):
     decimals: int
 
 
-# --- The directory (group lb) --------------------------------------------------------
-
-
 class AssignShard(Command, frozen=True, tag="assign_shard"):
-    """Give ``username`` a home; the leader drew ``shard``, a former answer stands."""
+    """Assign ``username`` to ``shard``, unless it already has a shard."""
 
     username: str
     shard: str
@@ -90,18 +92,15 @@ class AssignShard(Command, frozen=True, tag="assign_shard"):
 DirectoryCommand = Found | NoteAhead | AssignShard
 
 
-# --- Accounts and sessions (a shard's users; the inventory's operator) ---------------
-
-
 class CreateAccount(Command, frozen=True, tag="create_account"):
-    """Make an account; one of that name stands as it is, and the answer shows it.
+    """Create an account. If the name is taken, return the existing account instead.
 
-    The shard keeps ``key`` with the account, apart from other keys: whoever repeats the
-    call with it is told that the account is theirs.
+    ``key`` is stored in the account's row, not with the other idempotency keys. It lets
+    a retry of the same call recognise the account as its own.
 
-    :ivar skeleton: what all names have that look like this one; null where it is the
-        name itself.
-    :ivar guest_session: the session of a guest whose orders move to the new account;
+    :ivar skeleton: The form shared by all usernames that look like this one; null if
+        that is the username itself.
+    :ivar guest_session: The session of a guest whose orders move to the new account;
         since version 7.
     """
 
@@ -114,7 +113,7 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
 
 
 class OpenGuest(Command, frozen=True, tag="open_guest"):
-    """Make an account that has no password, and log it in, once."""
+    """Create a guest account, which has no password, and open its only session."""
 
     since = versions.DESCRIBED
 
@@ -123,12 +122,12 @@ class OpenGuest(Command, frozen=True, tag="open_guest"):
 
 
 class SetPassword(Command, frozen=True, tag="set_password"):
-    """Give an account another password, which ends its sessions.
+    """Change an account's password and end its sessions.
 
-    Refused where neither ``was`` is its hash nor ``reset`` the hash of a token that it
-    has been sent.
+    The command is rejected unless ``was`` is the account's current password hash, or
+    ``reset`` is the hash of a valid reset token for the account.
 
-    :ivar session: the one that goes on.
+    :ivar session: A session to keep open.
     """
 
     since = versions.DESCRIBED
@@ -141,7 +140,7 @@ class SetPassword(Command, frozen=True, tag="set_password"):
 
 
 class AllowReset(Command, frozen=True, tag="allow_reset"):
-    """Let who brings a token set an account's password; ``token`` is its SHA-256."""
+    """Store a password reset token for an account. ``token`` is its SHA-256."""
 
     since = versions.DESCRIBED
 
@@ -158,7 +157,7 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
 
 
 class ChangeAccount(Command, frozen=True, tag="change_account"):
-    """Set where an account's user gets mail; null is nowhere."""
+    """Set an account's email address, or remove it if ``email`` is null."""
 
     since = versions.DESCRIBED
 
@@ -167,7 +166,7 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
 
 
 class EndSessions(Command, frozen=True, tag="end_sessions"):
-    """Log an account out everywhere."""
+    """End all sessions of an account."""
 
     since = versions.DESCRIBED
 
@@ -175,7 +174,7 @@ class EndSessions(Command, frozen=True, tag="end_sessions"):
 
 
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
-    """Forget an account, and who has ordered what it ordered: some orders at a time."""
+    """Delete an account and anonymise its orders, one batch of orders per command."""
 
     since = versions.DESCRIBED
 
@@ -183,14 +182,14 @@ class DeleteAccount(Command, frozen=True, tag="delete_account"):
 
 
 class OpenSession(Command, frozen=True, tag="open_session"):
-    """Log in: the leader verified the password against ``password_hash``.
+    """Open a session. The leader has verified the password against ``password_hash``.
 
-    Refused where the account's hash is another one by now. ``session`` is the SHA-256
-    of the token, in hex.
+    The command is rejected if the account's password hash has changed since then.
 
-    :ivar renewed: a stronger hash of the same password, which takes the other's place;
-        since ``versions.DESCRIBED``.
-    :ivar seconds: after which it ends unless it is kept; since ``versions.IDLE``.
+    :ivar session: The SHA-256 of the session token, in hex.
+    :ivar renewed: A stronger hash of the same password, which replaces the stored one;
+        since version 5.
+    :ivar seconds: The idle timeout of the session; since version 6.
     """
 
     username: str
@@ -201,7 +200,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
 
 
 class KeepSession(Command, frozen=True, tag="keep_session"):
-    """A session is in use: it ends in ``seconds``, unless it is kept again."""
+    """Restart the idle timeout of a session, so that it expires in ``seconds``."""
 
     since = versions.IDLE
 
@@ -210,18 +209,16 @@ class KeepSession(Command, frozen=True, tag="keep_session"):
 
 
 class CloseSession(Command, frozen=True, tag="close_session"):
-    """Log out; a session that is not there is ``unauthenticated``."""
+    """End a session. An unknown session is rejected with ``unauthenticated``."""
 
     session: str
 
 
-# --- Carts and orders (a shard) ------------------------------------------------------
-
-
 class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
-    """Put ``quantity`` more of ``item`` into the cart of the session's user.
+    """Add ``quantity`` units of ``item`` to the cart of the session's user.
 
-    :ivar quantity: 1 to ``QUANTITY_MAX``; what adds up beyond is ``too_large``.
+    :ivar quantity: 1 to ``QUANTITY_MAX``. If the line would exceed that limit, the
+        command is rejected with ``too_large``.
     """
 
     call = "add_to_cart"
@@ -230,12 +227,13 @@ class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
     item: str
     quantity: int
     unknown_item: bool = False
-    """The balancer and the inventory know no such item: the answer is a remembered
-    one, else ``not_found``."""
+    """True if neither the balancer nor the inventory knows the item. The command is
+    then rejected with ``not_found``, unless its key already has a stored result.
+    """
 
 
 class SetQuantity(KeyedCommand, frozen=True, tag="set_quantity"):
-    """Make it ``quantity`` of ``item`` in the cart; 0 takes it out."""
+    """Set the quantity of ``item`` in the cart. A quantity of 0 removes the item."""
 
     call = "set_quantity"
     covered = ("item", "quantity")
@@ -246,7 +244,7 @@ class SetQuantity(KeyedCommand, frozen=True, tag="set_quantity"):
 
 
 class RemoveFromCart(KeyedCommand, frozen=True, tag="remove_from_cart"):
-    """Take ``item`` out of the cart, which need not hold it."""
+    """Remove ``item`` from the cart, if it is there."""
 
     call = "remove_from_cart"
     covered = ("item",)
@@ -255,16 +253,16 @@ class RemoveFromCart(KeyedCommand, frozen=True, tag="remove_from_cart"):
 
 
 class CartItem(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """So many of an item."""
+    """An item and a quantity to add to a cart."""
 
     item: str
     quantity: int
 
 
 class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
-    """Put all of some items into the cart, or none.
+    """Add several items to the cart atomically.
 
-    :ivar unknown_items: those that the inventory does not know.
+    :ivar unknown_items: The ids in ``items`` that the inventory does not know.
     """
 
     since = versions.DESCRIBED
@@ -276,14 +274,18 @@ class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
 
 
 class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
-    """Copy the cart's lines into a pending order under the key, and freeze the cart.
+    """Copy the cart's lines into a pending order, and freeze the cart.
 
-    :ivar expected_total: what the shopper expects to pay; another total is refused.
-    :ivar cart_version: of the cart that the shopper sees; another cart is refused. Its
-        key does not cover it: a call may be repeated by who does not know it.
-    :ivar contact: the JSON of who gets it. What is remembered with the key is a hash.
-    :ivar found_by: what of that is searched for, folded: Pythons differ in how.
-    :ivar access_key: the random secret of the order's private link; since version 7,
+    :ivar expected_total: The total that the customer agreed to. The checkout fails if
+        the actual total differs.
+    :ivar cart_version: The version of the cart that the customer saw. The checkout
+        fails if the cart has changed. It is not stored with the idempotency key,
+        because a client that retries may no longer know it.
+    :ivar contact: The recipient's contact details, as JSON. Only a hash of them is
+        stored with the idempotency key.
+    :ivar found_by: The contact details, normalised for searching. The leader computes
+        this, because Unicode normalisation differs between Python versions.
+    :ivar access_key: The random secret in the order's private link; since version 7,
         like ``currency`` and ``decimals``.
     """
 
@@ -306,7 +308,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
 
 
 class OrderLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A line of an order that was taken: name and price are those of that instant."""
+    """An order line with the item's name and price at the time of allocation."""
 
     item: str
     name: str
@@ -315,7 +317,7 @@ class OrderLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Shortage(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A line that lacked stock: an item that is not there has ``stock`` 0."""
+    """An order line with too little stock. An unknown item has a ``stock`` of 0."""
 
     item: str
     wanted: int
@@ -329,12 +331,12 @@ class Taken(
     omit_defaults=True,
     tag="taken",
 ):
-    """The inventory's decision: all lines were taken from stock.
+    """The inventory's decision that stock was allocated for all lines of an order.
 
-    :ivar taken_at: when, in Unix seconds of the inventory's log time.
-    :ivar number: that people know the order by.
-    :ivar shipping: its part of the total.
-    :ivar tax: the share of the total that is tax.
+    :ivar taken_at: The time of the allocation, in Unix seconds.
+    :ivar number: The order number shown to customers and staff.
+    :ivar shipping: The shipping cost, which is included in ``total``.
+    :ivar tax: The amount of tax included in ``total``.
     """
 
     lines: tuple[OrderLine, ...]
@@ -348,7 +350,7 @@ class Taken(
 class OutOfStock(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="out_of_stock"
 ):
-    """The inventory's decision: nothing was taken, these lines lacked stock."""
+    """The inventory's decision to allocate nothing, because some lines lack stock."""
 
     shortages: tuple[Shortage, ...]
 
@@ -356,24 +358,27 @@ class OutOfStock(
 class PriceChanged(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="price_changed"
 ):
-    """The inventory's decision: nothing was taken, the total is not the expected."""
+    """The inventory's decision to allocate nothing, because the total has changed."""
 
     total: int
     lines: tuple[OrderLine, ...]
 
 
 class Lapsed(msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="lapsed"):
-    """The shard has reported this order as finished before: nothing was taken now."""
+    """The inventory's reply to a late request for an order that is already finished."""
 
 
 Decision = Taken | OutOfStock | PriceChanged | Lapsed
 
 
 class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
-    """Place the order and empty the cart, or unfreeze it; nothing if not pending.
+    """Apply the inventory's decision to a pending order.
 
-    :ivar payment_seconds: for so long its stock is held until it is paid; with 0 it
-        need not be.
+    Either the order is placed and the cart emptied, or the order is dropped and the
+    cart unfrozen. The command does nothing if the order is no longer pending.
+
+    :ivar payment_seconds: The time for which stock is held for an unpaid order; 0 if
+        the order is placed without waiting for payment.
     """
 
     order: str
@@ -381,14 +386,8 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
     payment_seconds: int = 0
 
 
-# --- What becomes of orders (a shard) ------------------------------------------------
-#
-# Each has ``by``: who of the staff asks, which a balancer has made sure of; null where
-# it is the order's shopper, whose ``session`` it has.
-
-
 class NotedCommand(KeyedCommand, frozen=True):
-    """A change to an order that may have an ``internal_note``, since version 7.
+    """A change to an order that can carry an ``internal_note`` (since version 7).
 
     The customer sees ``note``. Only staff see ``internal_note``.
     """
@@ -402,7 +401,7 @@ class NotedCommand(KeyedCommand, frozen=True):
 
 
 class MarkOrder(NotedCommand, frozen=True, tag="mark_order"):
-    """Say how far an order is on its way; null leaves its tracking as it is."""
+    """Set an order's delivery status. A null ``tracking`` keeps the current number."""
 
     since = versions.HANDLED
     call = "mark_order"
@@ -417,9 +416,9 @@ class MarkOrder(NotedCommand, frozen=True, tag="mark_order"):
 
 
 class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
-    """Cancel an order, or take one back that was shipped.
+    """Cancel an order. If it was shipped, it is marked as returned.
 
-    :ivar restock: whether its lines go back into stock.
+    :ivar restock: Whether its lines go back into stock.
     """
 
     since = versions.HANDLED
@@ -432,7 +431,9 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
 
 
 class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
-    """An order was paid: it is placed, or what was paid has to be paid back."""
+    """Record a payment. It places an unpaid order; for a cancelled one, a refund is
+    due.
+    """
 
     since = versions.HANDLED
     call = "confirm_payment"
@@ -444,7 +445,7 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
 
 
 class ConfirmRefund(NotedCommand, frozen=True, tag="confirm_refund"):
-    """What was paid for an order has been paid back."""
+    """Record that the payment for a cancelled order has been refunded."""
 
     since = versions.HANDLED
     call = "confirm_refund"
@@ -457,7 +458,7 @@ class ConfirmRefund(NotedCommand, frozen=True, tag="confirm_refund"):
 
 
 class ExpireOrder(Command, frozen=True, tag="expire_order"):
-    """Cancel an order that was not paid, if its time is over."""
+    """Cancel an unpaid order if its payment deadline has passed."""
 
     since = versions.HANDLED
 
@@ -465,7 +466,7 @@ class ExpireOrder(Command, frozen=True, tag="expire_order"):
 
 
 class FinishReturn(Command, frozen=True, tag="finish_return"):
-    """The inventory has taken a cancelled order's lines back."""
+    """Record that the inventory has restocked the lines of a cancelled order."""
 
     since = versions.HANDLED
 
@@ -508,7 +509,7 @@ C = TypeVar("C")
 class Stamped(
     msgspec.Struct, Generic[C], frozen=True, array_like=True, forbid_unknown_fields=True
 ):
-    """A command with its leader's wall clock in Unix seconds: a log entry's payload."""
+    """The payload of a log entry: a command and its leader's clock in Unix seconds."""
 
     time: int
     command: C

@@ -1,10 +1,12 @@
-"""Answers once per key: what a user's call under an idempotency key came to (S6).
+"""Idempotency keys: store the outcome of a call, so that a retry can return it (S6).
 
-A key is remembered while it is among its user's last ``KEYS_PER_USER_MAX`` and younger
-than ``KEY_SECONDS_MAX`` by log time. Remembered are the call, its arguments and the
-outcome: a refusal, an order, or plain success, which is answered with the cart (or the
-inventory) as it is now. No password is ever among the arguments: ``create_account`` and
-``login`` are not remembered here.
+A key is kept while it is among its user's last ``KEYS_PER_USER_MAX`` keys and is
+younger than ``KEY_SECONDS_MAX`` in log time. Its row holds the call, the arguments and
+the outcome: a rejection, an order, or plain success. After plain success, a retry
+returns the current cart or inventory.
+
+Passwords never reach this table, because ``create_account`` and ``login`` do not use
+it.
 """
 
 from __future__ import annotations
@@ -34,17 +36,17 @@ CONFLICT: Final = Refusal(
 _PRINT_BYTES: Final = 4
 
 _PRINTS_PER_OBJECT: Final = 32
-"""So many fingerprints take about as much memory as one object."""
+"""The number of fingerprints that take about as much memory as one cached row."""
 
 _ENCODER = msgspec.json.Encoder()
 _REFUSAL = msgspec.json.Decoder(Refusal)
 
 
 class KeyedCall(msgspec.Struct, frozen=True, gc=False):
-    """A call that its user gave a key.
+    """A call that was sent with an idempotency key.
 
-    :ivar arguments: canonical JSON, so that equal arguments are equal texts.
-    :ivar fingerprint: of the key; few others have the same.
+    :ivar arguments: Canonical JSON, so that equal arguments compare equal as strings.
+    :ivar fingerprint: A short hash of the key.
     """
 
     username: str
@@ -55,9 +57,9 @@ class KeyedCall(msgspec.Struct, frozen=True, gc=False):
 
 
 class Remembered(msgspec.Struct, frozen=True):
-    """A key's outcome: at most one of the two is there, neither for plain success.
+    """The outcome stored for a key. Both fields are None after plain success.
 
-    :ivar order_index: the log index of the checkout's ``begin_checkout``.
+    :ivar order_index: For a checkout, the log index of its ``begin_checkout``.
     """
 
     order_index: int | None
@@ -65,7 +67,7 @@ class Remembered(msgspec.Struct, frozen=True):
 
 
 def keyed_call(username: str, command: KeyedCommand) -> KeyedCall | None:
-    """Return the call that a user's command stands for; ``None`` without a key."""
+    """Describe a user's command as a keyed call, or return None if it has no key."""
     if command.key is None:
         return None
     encoded = _ENCODER.encode(command.arguments()).decode()
@@ -75,12 +77,12 @@ def keyed_call(username: str, command: KeyedCommand) -> KeyedCall | None:
 
 
 def recall(tables: Tables, keyed: KeyedCall, now: int) -> Remembered | Refusal | None:
-    """Return what the key's call came to; ``None`` where the key is new (or forgotten).
+    """Return the outcome stored for a key, or None if the key is new or has expired.
 
-    A key that was used with another call or other arguments is a ``conflict``.
+    Return a ``conflict`` if the key was used with another call or other arguments.
     """
     used = tables.keys_used.get(keyed.username)
-    # Not `in`, which first takes it for a number, at the cost of an exception.
+    # `find` is faster than `in`, which first tries to treat its operand as an integer.
     if used is not None and used[1].find(keyed.fingerprint) < 0:
         return None
     key = tables.get(Key, (keyed.username, keyed.key))
@@ -99,9 +101,9 @@ def remember(
     keyed: KeyedCall,
     outcome: Refusal | int | None,
 ) -> None:
-    """Remember what the key's call came to: a refusal, an order's index, or success.
+    """Store a key's outcome: a rejection, an order's log index, or None for success.
 
-    Beyond ``KEYS_PER_USER_MAX`` the user's oldest key is forgotten.
+    If the user now has more than ``KEYS_PER_USER_MAX`` keys, delete the oldest.
     """
     last, prints = _used(tables, keyed.username)
     number = last + 1
@@ -117,18 +119,19 @@ def remember(
         _encoded(outcome) if type(outcome) is Refusal else None,
     )
     if prints.find(keyed.fingerprint) >= 0:
-        tables.put(new)  # An older one may have lapsed unnoticed.
+        tables.put(new)  # An expired row with the same key may still exist.
     else:
         tables.add(new)
     prints = (prints + keyed.fingerprint)[-_PRINT_BYTES * KEYS_PER_USER_MAX :]
     tables.note(keyed.username, (number, prints), tables.keys_used)
     surplus = number - KEYS_PER_USER_MAX
     if surplus > 0:
-        # As long as fewer objects are unwritten than a user has keys, it is written.
+        # If fewer rows are unflushed than a user has keys, the oldest key is on disk
+        # already, and the search needs no flush.
         written = tables.unwritten < KEYS_PER_USER_MAX
         search = tables.search if written else tables.select
         for old in search(Key, "username = ? AND number = ?", keyed.username, surplus):
-            # What is found may have another number in memory: its key was used anew.
+            # The cached row may have a newer number, if its key has been reused.
             if old.number == surplus:
                 tables.remove(old)
     elif number % _PRINTS_PER_OBJECT == 0:
@@ -138,7 +141,7 @@ def remember(
 def refuse(
     tables: Tables, username: str, key: str, order_index: int, refusal: Refusal
 ) -> None:
-    """Let the key of a checkout that was undone answer with its refusal from now on."""
+    """Replace the pending order stored for a checkout's key with a rejection."""
     found = tables.get(Key, (username, key))
     if found is not None and found.order_index == order_index:
         undone = msgspec.structs.replace(
@@ -148,45 +151,46 @@ def refuse(
 
 
 def forget_lapsed(tables: Tables, now: int) -> None:
-    """Drop keys that are too old, some at a time: an old one is not recalled anyway."""
+    """Delete one batch of expired keys. Lookups ignore expired keys in any case."""
     if now < tables.notes.get(Key, 0):
         return
-    # Log time grows with the index, so the oldest come first.
+    # Log time grows with the log index, so this order puts the oldest first.
     oldest = "TRUE ORDER BY log_index LIMIT ?"
     for key in tables.select(Key, oldest, KEYS_FORGOTTEN_AT_ONCE_MAX):
         if now - key.remembered_at < KEY_SECONDS_MAX:
             break
         if _used(tables, key.username)[0] == key.number:
-            tables.note(key.username, (0, b""), tables.keys_used)  # They begin anew.
+            # That was the user's last key, so the numbering restarts.
+            tables.note(key.username, (0, b""), tables.keys_used)
         tables.remove(key)
     left = tables.select(Key, oldest, 1)
-    # None lapses before that: those to come are younger.
+    # Skip the search until the oldest remaining key expires.
     first = left[0].remembered_at if left else now
     tables.note(Key, first + KEY_SECONDS_MAX)
 
 
 def forget_user(tables: Tables, username: str) -> None:
-    """Drop all of a user's keys: there is no such user any more."""
+    """Delete all keys of a deleted account."""
     for key in tables.select(Key, "username = ?", username):
         tables.remove(key)
-    # Whoever is called that next begins anew.
+    # Restart the numbering for a later account with the same name.
     tables.note(username, (0, b""), tables.keys_used)
 
 
 def read_ahead(tables: Tables, username: str) -> int:
-    """Have in memory what a user's next key needs; say how many keys that tells of."""
+    """Load the fingerprints of a user's keys into memory, and return their count."""
     return len(_used(tables, username)[1]) // _PRINT_BYTES
 
 
 def _used(tables: Tables, username: str) -> tuple[int, bytes]:
-    """Return the number of a user's last key, 0 without any, and the fingerprints of
-    all, oldest first; those of some forgotten keys may be among them.
+    """Return a user's highest key number (0 if none) and all key fingerprints.
 
-    So a few bytes a key tell of nearly every new key that it is new.
+    The fingerprints are concatenated, oldest first, and may include deleted keys. At a
+    few bytes per key, they identify almost every new key as new without a query.
     """
     used = tables.keys_used.get(username)
     if used is None:
-        # Whoever changes the user's keys asks for this first: they are as written.
+        # No flush is needed: every change to a user's keys fills this cache first.
         tables.cursor.execute(
             "SELECT number, key FROM remembered_keys WHERE username = ?"
             " ORDER BY number",
@@ -207,7 +211,11 @@ def _fingerprint(key: str) -> bytes:
 def know(
     tables: Tables, username: str, key: str | None, last: int, number: int | None
 ) -> None:
-    """Take the numbers of a user's last key, and of one of them, from who has them."""
+    """Cache key numbers that the caller has already read from the database.
+
+    :param last: The user's highest key number.
+    :param number: The number of ``key``, or None if it is not stored.
+    """
     prints = b"" if key is None or number is None else _fingerprint(key)
     tables.note(username, (last, prints), tables.keys_used)
 

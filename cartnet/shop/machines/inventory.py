@@ -1,10 +1,10 @@
-"""The inventory: items, the decision of every checkout, and the operator's account.
+"""The inventory's state machine: items, stock allocations and the operator's account.
 
-An item's revision is the log index of its last change, and a removed item stays as a
-row: "what changed since" is a query. Every row also counts what has been put in and
-taken out by the operator, so that stock can be accounted for at every index (S7):
-``initial_stock + operator_changes - stock`` is the sum of its takings, less what was
-returned.
+An item's revision is the log index of its last change, and a removed item keeps its
+row, so the changes since any revision can be queried. Each row also sums the stock that
+staff have added and removed. This lets stock be audited at every index (S7):
+``initial_stock + operator_changes - stock`` equals the units allocated minus the units
+restocked.
 """
 
 from __future__ import annotations
@@ -94,8 +94,7 @@ __all__ = [
 ]
 
 OperatorCommand = PutItem | ChangeItem | RemoveItem | ChangeStock | ResetInventory
-"""What whoever may change the catalogue does, perhaps under a key; or the admin line.
-"""
+"""The catalogue changes whose outcome is stored under an idempotency key."""
 
 ITEM_UNKNOWN: Final = Refusal("not_found", "There is no such item in the inventory.")
 
@@ -103,7 +102,7 @@ _DECODER = msgspec.json.Decoder(Stamped[InventoryCommand])
 
 
 class InventoryMachine:
-    """The machine of the inventory's group."""
+    """The state machine of the inventory group."""
 
     kinds = (
         Group,
@@ -127,8 +126,7 @@ class InventoryMachine:
     )
 
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
-        """Apply one command, as :class:`~cartnet.replication.objects.machine.Machine`
-        says."""
+        """Apply the command in the log entry at ``index``, and return its result."""
         stamped = _DECODER.decode(payload)
         now = accounts.advance(tables, stamped.time)
         command = stamped.command
@@ -151,7 +149,7 @@ class InventoryMachine:
                 # A new shop registers its receivers before it can take an order.
                 return feed_offsets.note(tables, command)
             case _ if group.group_id(tables) is None:
-                # What it is to hold at first is not there yet: nothing could be taken.
+                # The initial items do not exist before the group's first command.
                 return group.FORMING
             case Take():
                 return allocation.decide(tables, index, now, command)
@@ -208,10 +206,11 @@ class InventoryMachine:
 
 
 def remembered(tables: Tables, command: OperatorCommand, now: int) -> Answer | None:
-    """Return the answer that the log would give without doing anything new.
+    """Return the result of a command if it is known without applying the command.
 
-    That is ``unauthenticated``, or what the command's key came to before; ``None``
-    where the command has no key, or a new one. A read: ``now`` is in Unix seconds.
+    That is an authorisation failure, or the outcome stored for the command's key.
+    Return None if the command has no key or a new one. This only reads; ``now`` is in
+    Unix seconds.
     """
     asker = _asker(tables, command, now)
     if isinstance(asker, Refusal):
@@ -223,9 +222,12 @@ def remembered(tables: Tables, command: OperatorCommand, now: int) -> Answer | N
 def _asker(
     tables: Tables, command: OperatorCommand | StageItems | ImportItems, now: int
 ) -> str | Refusal:
-    """Say for whom keys are kept; without a session the admin line asks."""
+    """Authorise a command, and return the name under which its key is stored.
+
+    A command without a session comes from the admin line, and counts as the operator's.
+    """
     if command.by is not None:
-        return f"staff:{command.by}"  # A name that no user and no program can have.
+        return f"staff:{command.by}"  # No username or token name can contain a colon.
     if command.session is None:
         return accounts.OPERATOR
     found = staff_rules.find(tables, command.session, now)
@@ -244,7 +246,7 @@ def _recall(tables: Tables, keyed: idempotency.KeyedCall, now: int) -> Answer | 
 
 
 def _do_once(tables: Tables, index: int, now: int, command: OperatorCommand) -> Answer:
-    """Do an operator's command, unless its key tells what it came to before."""
+    """Apply a catalogue command, unless its key already has a stored outcome."""
     asker = _asker(tables, command, now)
     if isinstance(asker, Refusal):
         return asker
@@ -260,7 +262,7 @@ def _do_once(tables: Tables, index: int, now: int, command: OperatorCommand) -> 
 
 
 def _do(tables: Tables, index: int, command: OperatorCommand) -> Refusal | None:
-    """Change the inventory, or say why not."""
+    """Change the catalogue, or return the reason for rejecting the command."""
     match command:
         case PutItem() | ChangeItem():
             if isinstance(command, ChangeItem) and find(tables, command.item) is None:

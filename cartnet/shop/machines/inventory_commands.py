@@ -1,8 +1,4 @@
-"""What the inventory's log holds: what is for sale, what was taken of it, and who may
-change that.
-
-As in :mod:`cartnet.shop.machines.commands`, which has the other groups' commands.
-"""
+"""The commands of the inventory's log."""
 
 from __future__ import annotations
 
@@ -34,21 +30,24 @@ DETAILS: Final = (
     "group",
     "option",
 )
-"""What is said of an item besides its name, price and stock."""
+"""The optional fields of an item, which format version 5 added."""
 
 
 class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
-    """Make the operator's account; a former one stands unless ``replace``."""
+    """Create the operator's account. Only ``replace`` changes an existing one."""
 
     password_hash: str
     replace: bool = False
 
 
 class StaffCommand(KeyedCommand, frozen=True):
-    """What whoever may change the catalogue does.
+    """Base class of the inventory commands that staff can issue.
 
-    :ivar session: the operator's or a program's; null where the admin line asks.
-    :cvar details: what has been added to the arguments: a key covers what is given.
+    :ivar session: The operator's session or an API token. It is null if the command
+        comes from the admin line, or if ``by`` names a staff member whose rights a
+        balancer has checked.
+    :cvar optional_key_fields: Fields added in later versions. They are stored with the
+        idempotency key only when set, so that older keys still match.
     """
 
     details: ClassVar[tuple[str, ...]] = ()
@@ -61,12 +60,9 @@ class StaffCommand(KeyedCommand, frozen=True):
 
 
 class PutItem(StaffCommand, frozen=True, tag="put_item"):
-    """Make an item, or set name, price and stock of the one there is.
+    """Create an item, or set the name, price and stock of an existing one.
 
-    Null leaves all else as it is; an empty text takes it away.
-
-    :ivar by: who of the staff asks, which a balancer has made sure of; null where the
-        session says it, as in the commands that follow.
+    An optional field that is null keeps its value, and an empty string clears it.
     """
 
     call = "put_item"
@@ -88,7 +84,7 @@ class PutItem(StaffCommand, frozen=True, tag="put_item"):
 
 
 class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
-    """Set what is given of an item that there is; null leaves it as it is."""
+    """Change the given fields of an existing item. Null fields keep their value."""
 
     since = 3
     call = "change_item"
@@ -110,7 +106,7 @@ class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
 
 
 class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
-    """Take an item out of the catalogue; what it had in stock is gone."""
+    """Remove an item from the catalogue and write off its stock."""
 
     call = "remove_item"
     covered = ("item",)
@@ -122,8 +118,7 @@ class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
 class StagedItem(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """An item of a catalogue that is to count as a whole: null leaves it as it is, or
-    empty where it is new."""
+    """One item of a catalogue import. Null fields keep their value, or stay empty."""
 
     item: str
     name: str | None = None
@@ -139,7 +134,7 @@ class StagedItem(
 
 
 class StageItems(StaffCommand, frozen=True, tag="stage_items"):
-    """Keep a part of a catalogue until it counts; the same part again replaces it."""
+    """Store one part of a catalogue import, replacing an earlier copy of it."""
 
     since = versions.DESCRIBED
     call = "stage_items"
@@ -151,11 +146,11 @@ class StageItems(StaffCommand, frozen=True, tag="stage_items"):
 
 
 class ImportItems(StaffCommand, frozen=True, tag="import_items"):
-    """Have all parts of a catalogue count, or none.
+    """Apply all staged parts of a catalogue import atomically.
 
-    :ivar parts: how many there are.
-    :ivar replace: whether what is in none of them leaves the catalogue.
-    :ivar check: only say what would come of it.
+    :ivar parts: The number of parts.
+    :ivar replace: Whether to remove the items that are not in the import.
+    :ivar check: Whether this is a dry run, which only reports the result.
     """
 
     since = versions.DESCRIBED
@@ -170,10 +165,11 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
 
 
 class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
-    """``update_inventory``: add ``quantity_change`` to the stock.
+    """Add ``quantity_change`` to an item's stock (the call ``update_inventory``).
 
-    :ivar quantity_change: may be negative; a stock below zero is a ``conflict``, one
-        over ``STOCK_MAX`` is ``too_large``.
+    :ivar quantity_change: May be negative. The command is rejected with ``conflict`` if
+        the stock would fall below zero, and with ``too_large`` if it would exceed
+        ``STOCK_MAX``.
     """
 
     call = "update_inventory"
@@ -185,14 +181,14 @@ class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
 
 
 class SetStock(Command, frozen=True, tag="set_stock"):
-    """The admin line's ``stock ITEM QUANTITY``."""
+    """Set an item's stock (the admin command ``stock ITEM QUANTITY``)."""
 
     item: str
     stock: int
 
 
 class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
-    """Go back to what a fresh inventory holds; other items go."""
+    """Restore the sample items of a new inventory, and remove all others."""
 
     call = "reset_inventory"
 
@@ -200,23 +196,24 @@ class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
 
 
 class TakeLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A line of an order that asks for stock."""
+    """An item and the quantity that an order needs."""
 
     item: str
     quantity: int
 
 
 class Take(Command, frozen=True, tag="take"):
-    """Decide a checkout: take all lines out of stock, or none.
+    """Decide a checkout: allocate stock for all of its lines, or for none.
 
-    :ivar group_id: the shard's random id; with ``index`` it is the order's id.
-    :ivar index: the log index of the shard's ``begin_checkout``.
-    :ivar finished: every order of this shard at or below this index is finished;
-        refusals of those are forgotten.
-    :ivar numbered: whether the order gets a number; the shard can take it.
-    :ivar shipping: what it costs to send, or null.
-    :ivar shipping_free_from: what the lines have to come to for none, or null.
-    :ivar tax: in hundredths of a per cent; prices include it. Or null.
+    :ivar group_id: The shard's random id. Together with ``index`` it forms the order
+        id.
+    :ivar index: The log index of the shard's ``begin_checkout``.
+    :ivar finished: All orders of this shard up to this log index are finished, so the
+        inventory can forget its rejections of them.
+    :ivar numbered: Whether to assign an order number. Older shards cannot decode one.
+    :ivar shipping: The shipping cost, or null.
+    :ivar shipping_free_from: The subtotal from which shipping is free, or null.
+    :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.
     """
 
     group_id: str
@@ -231,7 +228,7 @@ class Take(Command, frozen=True, tag="take"):
 
 
 class TakeBack(Command, frozen=True, tag="take_back"):
-    """Put an order's lines back into stock, once."""
+    """Put an order's lines back into stock. Repeating the command has no effect."""
 
     since = versions.HANDLED
 
@@ -240,9 +237,9 @@ class TakeBack(Command, frozen=True, tag="take_back"):
 
 
 class PlaceEvents(Command, frozen=True, tag="place_events"):
-    """Give a shard's events their places in the feed, up to a number.
+    """Assign offsets in the order feed to a shard's events, up to number ``events``.
 
-    :ivar shard: its name; since version 7.
+    :ivar shard: The shard's name; since version 7.
     """
 
     since = versions.HANDLED
@@ -253,9 +250,9 @@ class PlaceEvents(Command, frozen=True, tag="place_events"):
 
 
 class NoteReceiver(Command, frozen=True, tag="note_receiver"):
-    """Note how far a receiver of the feed is; a new one begins where the feed is.
+    """Record a subscriber's progress. A new subscriber starts at the end of the feed.
 
-    The fields are those of :class:`cartnet.shop.machines.state.Receiver`.
+    The fields are those of :class:`SubscriberRow`.
     """
 
     since = versions.HANDLED
@@ -268,7 +265,7 @@ class NoteReceiver(Command, frozen=True, tag="note_receiver"):
 
 
 class KeepReceivers(Command, frozen=True, tag="keep_receivers"):
-    """Forget how far all others are: who is named again begins anew."""
+    """Delete all subscribers except ``names``, along with their progress."""
 
     since = versions.HANDLED
 
@@ -278,7 +275,7 @@ class KeepReceivers(Command, frozen=True, tag="keep_receivers"):
 class NoteMail(Command, frozen=True, tag="note_mail"):
     """Record that a mail was deferred or has failed.
 
-    The fields are those of :class:`cartnet.shop.machines.state.UndeliveredMail`.
+    The fields are those of :class:`UndeliveredMailRow`.
     """
 
     since = versions.V7
@@ -312,7 +309,7 @@ class RetryMail(Command, frozen=True, tag="retry_mail"):
 
 
 class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
-    """Let a program in, which proves itself by ``token``: the SHA-256, in hex."""
+    """Create an API token. ``token`` is its SHA-256, in hex."""
 
     since = versions.HANDLED
     call = "create_token"
@@ -324,7 +321,7 @@ class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
 
 
 class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
-    """Let a program in no more."""
+    """Revoke an API token."""
 
     since = versions.HANDLED
     call = "remove_token"
@@ -333,9 +330,10 @@ class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
 
 
 class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
-    """Let a shopper do some of what the operator does; without rights, nothing.
+    """Set the staff rights of an account. Empty ``rights`` remove it from the staff.
 
-    :ivar created_at: when the account was made.
+    :ivar created_at: The account's creation time. It prevents a later account with the
+        same name from inheriting the rights.
     """
 
     since = versions.DESCRIBED

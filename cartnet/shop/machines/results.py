@@ -1,7 +1,8 @@
-"""What the machines answer, once a command is applied or when they are read.
+"""The results that all state machines share, and the union of all results.
 
-Fields are those of the public replies where a reply shows them as they are. Amounts
-are integer minor units (cents), instants Unix seconds of log time.
+Each feature defines its own results in its ``results.py``. Many are sent to clients
+unchanged, so their field names are part of the API. Amounts are integers in minor units
+(cents), and times are Unix seconds.
 """
 
 from __future__ import annotations
@@ -18,11 +19,11 @@ from cartnet.shop.pricing.currencies import Currency
 
 
 class Refusal(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The log decided against it: nothing was done.
+    """The result of a command that the state machine rejected. Nothing was changed.
 
-    :ivar code: the error code that the caller gets.
-    :ivar message: one sentence for a person.
-    :ivar details: what a program needs to go on, JSON-encodable.
+    :ivar code: The error code for the caller.
+    :ivar message: One human-readable sentence.
+    :ivar details: Machine-readable data about the error; it must be JSON-encodable.
     """
 
     code: Code
@@ -30,40 +31,34 @@ class Refusal(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     details: dict[str, Any] = {}
 
     def refused(self) -> Refused:
-        """Return it as the exception that callers get."""
+        """Convert the rejection to the exception that callers receive."""
         return Refused(self.code, self.message, dict(self.details))
 
     def raise_(self) -> NoReturn:
-        """Raise it as :class:`~cartnet.base.errors.Refused`."""
+        """Raise the rejection as :class:`~cartnet.base.errors.Refused`."""
         raise self.refused()
 
 
 class Nothing(msgspec.Struct, frozen=True):
-    """There is nothing to say: the group is founded, or that order is no more."""
-
-
-# --- The directory -------------------------------------------------------------------
+    """The result of a command that has nothing to return."""
 
 
 class Assigned(msgspec.Struct, frozen=True):
-    """The username's home, for ever."""
+    """The shard that a username is permanently assigned to."""
 
     shard: str
 
 
-# --- Accounts and sessions -----------------------------------------------------------
-
-
 class AccountCreated(msgspec.Struct, frozen=True):
-    """The account is made (or, the operator's, has its new password)."""
+    """The account was created, or the operator's password was replaced."""
 
     user: str
 
 
 class AccountExists(msgspec.Struct, frozen=True):
-    """The name is taken, by the caller where key and password are the account's.
+    """The username is taken. If key and password match, the caller created it.
 
-    :ivar same_key: it was made under the very key of this command.
+    :ivar same_key: Whether the account was created with this command's idempotency key.
     """
 
     user: str
@@ -72,19 +67,19 @@ class AccountExists(msgspec.Struct, frozen=True):
 
 
 class SessionOpened(msgspec.Struct, frozen=True):
-    """The session stands."""
+    """The session was opened."""
 
     user: str
 
 
 class SessionClosed(msgspec.Struct, frozen=True):
-    """The session has ended."""
+    """The session was closed."""
 
 
 class Account(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What is known of an account, but its orders.
+    """An account's details, without its orders.
 
-    :ivar sessions: how many are open.
+    :ivar sessions: The number of open sessions.
     """
 
     user: str
@@ -94,15 +89,12 @@ class Account(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class AccountDeleted(msgspec.Struct, frozen=True):
-    """Some of an account is forgotten.
+    """One step of an account's deletion was applied.
 
-    :ivar done: there is nothing left of it; else the command has to be repeated.
+    :ivar done: False if data remains and the command must be repeated.
     """
 
     done: bool
-
-
-# --- Carts and orders ----------------------------------------------------------------
 
 
 class CartLine(msgspec.Struct, frozen=True, gc=False):
@@ -111,13 +103,13 @@ class CartLine(msgspec.Struct, frozen=True, gc=False):
 
 
 class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A cart as its shard knows it: without names, prices and total.
+    """A cart as its shard returns it, without names, prices or total.
 
-    :ivar version: counts the changes of the items; 0 before the first.
-    :ivar items: in the order added.
-    :ivar pending: the id of the undecided order that freezes the cart, or null.
-    :ivar checkout_takes: new arguments of ``checkout`` that are taken by now
-        (:mod:`cartnet.shop.api.capabilities`).
+    :ivar version: The number of changes to the items so far.
+    :ivar items: The lines, in the order in which they were added.
+    :ivar pending: The id of the pending order that has frozen the cart, or null.
+    :ivar checkout_takes: The newer arguments of ``checkout`` that are accepted now; see
+        :mod:`cartnet.shop.api.capabilities`.
     """
 
     version: int
@@ -127,19 +119,20 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Frozen(msgspec.Struct, frozen=True):
-    """Another checkout freezes the cart: nothing was done and nothing is remembered.
+    """A pending checkout has frozen the cart, so the command had no effect.
 
-    The caller waits for ``order`` to be decided and sends its command again.
+    The idempotency key is not stored. The caller waits until ``order`` is decided, and
+    proposes the command again.
     """
 
     order: str
 
 
 class CheckoutBegun(msgspec.Struct, frozen=True):
-    """An order that waits for the inventory's decision.
+    """A pending order that awaits the inventory's decision.
 
-    :ivar order: its id.
-    :ivar index: the log index of its ``begin_checkout``.
+    :ivar order: The order id.
+    :ivar index: The log index of its ``begin_checkout``.
     """
 
     order: str
@@ -149,10 +142,10 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
 
 
 class ReturnBegun(msgspec.Struct, frozen=True):
-    """A cancelled order whose lines the inventory has to take back.
+    """A cancelled order whose lines the inventory has yet to restock.
 
-    :ivar order: its id.
-    :ivar index: the log index of its ``begin_checkout``.
+    :ivar order: The order id.
+    :ivar index: The log index of its ``begin_checkout``.
     """
 
     order: str
@@ -160,7 +153,7 @@ class ReturnBegun(msgspec.Struct, frozen=True):
 
 
 class ShownLine(msgspec.Struct, frozen=True):
-    """A line of an order; name and price are null until its stock is taken."""
+    """A line of an order. Name and price are null until stock has been allocated."""
 
     item: str
     name: str | None
@@ -169,7 +162,7 @@ class ShownLine(msgspec.Struct, frozen=True):
 
 
 class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Who gets an order, as they have typed it."""
+    """The contact details of an order's recipient, as the customer entered them."""
 
     name: str | None = None
     email: str | None = None
@@ -179,13 +172,13 @@ class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What has become of an order.
+    """An entry in an order's history.
 
-    :ivar what: the delivery or status that it came to, ``paid``, ``refunded``, or
-        ``settled`` where an order was paid that did not wait for it.
-    :ivar by: who did it; null where it was time alone.
-    :ivar note: text that the customer sees.
-    :ivar internal_note: text that only staff see.
+    :ivar what: The new status or delivery status, ``paid``, ``refunded``, or
+        ``settled`` for the payment of an order that was already placed.
+    :ivar by: The user who made the change; null if the order expired.
+    :ivar note: Text that the customer sees.
+    :ivar internal_note: Text that only staff see.
     """
 
     at: int
@@ -196,9 +189,10 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What was paid for an order.
+    """The payment received for an order.
 
-    :ivar refund: ``due`` while it has to be paid back, then ``done``.
+    :ivar refund: For a cancelled order, ``due`` until the payment is refunded, then
+        ``done``.
     """
 
     reference: str
@@ -207,19 +201,20 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An order; while it is ``pending``, ``total`` and ``placed_at`` are null.
+    """An order. While it is ``pending``, ``total`` and ``placed_at`` are null.
 
-    :ivar cart_version: of the cart that was ordered, where the checkout named it.
-    :ivar number: that people know it by; orders from before release 0.3.0 have none.
+    :ivar cart_version: The version of the ordered cart, if the checkout specified it.
+    :ivar number: The order number shown to customers and staff. Orders from before
+        release 0.3.0 have none.
     :ivar delivery: ``open``, ``packed``, ``shipped`` or ``returned``.
-    :ivar pay_by: until when an ``unpaid`` one has its stock.
-    :ivar shipping: its part of the total.
-    :ivar tax: the share of the total that is tax.
-    :ivar currency: the ISO 4217 code of its amounts, if the shop had one.
-    :ivar decimals: of its amounts. Null while the shop is being upgraded to release
-        0.6.0; the shop's currency and decimals apply then.
-    :ivar access_key: the secret of its private link, for ``view_order``. Only its
-        customer gets it.
+    :ivar pay_by: For an ``unpaid`` order, the time at which its stock is released.
+    :ivar shipping: The shipping cost, which is included in ``total``.
+    :ivar tax: The amount of tax included in ``total``.
+    :ivar currency: The ISO 4217 code of its amounts, if the shop had one.
+    :ivar decimals: The number of decimals of its amounts. It is null while the shop is
+        being upgraded to release 0.6.0; the shop's currency and decimals apply then.
+    :ivar access_key: The secret in its private link, for ``view_order``. Only the
+        customer receives it.
     """
 
     id: str
@@ -243,16 +238,16 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     access_key: str | None = None
 
     def currency_or(self, default: Currency) -> Currency:
-        """Return the currency of its amounts, or ``default`` if it states none."""
+        """Return the order's currency, or ``default`` if it has none recorded."""
         if self.decimals is None:
             return default
         return Currency(self.currency, self.decimals)
 
 
 class Orders(msgspec.Struct, frozen=True):
-    """A page of a user's orders, newest first.
+    """A page of orders, newest first.
 
-    :ivar next: what to give as ``before`` for the next page, or null at the end.
+    :ivar next: The value of ``before`` for the next page, or null on the last page.
     """
 
     orders: tuple[Order, ...]
@@ -260,9 +255,10 @@ class Orders(msgspec.Struct, frozen=True):
 
 
 class OrderEvent(msgspec.Struct, frozen=True):
-    """An order as it was once it had been placed, or something had become of it.
+    """An event in the order feed, with the order as it was just after the event.
 
-    :ivar cursor: its place in the feed; whoever goes on after it misses nothing.
+    :ivar cursor: The event's position in the feed. Pass it as ``after`` to resume
+        without missing an event.
     """
 
     cursor: str
@@ -270,16 +266,17 @@ class OrderEvent(msgspec.Struct, frozen=True):
 
 
 class OrderEvents(msgspec.Struct, frozen=True):
-    """Events, in their order."""
+    """A page of the order feed, oldest event first."""
 
     events: tuple[OrderEvent, ...]
 
 
 class Part(msgspec.Struct, frozen=True):
-    """Some places of the feed: those after ``place`` have the events of a shard with
-    numbers above ``after``, up to ``through``.
+    """A run of consecutive feed offsets that belong to one shard.
 
-    :ivar group_id: the shard's random id.
+    The offsets after ``place`` hold the shard's events ``after + 1`` to ``through``.
+
+    :ivar group_id: The shard's random id.
     """
 
     group_id: str
@@ -289,26 +286,23 @@ class Part(msgspec.Struct, frozen=True):
 
 
 class Parts(msgspec.Struct, frozen=True):
-    """What comes next in the feed.
+    """The next offsets of the order feed, grouped into ranges by shard.
 
-    :ivar feed: what its cursors begin with.
+    :ivar feed: The feed's id, which is the prefix of its cursors.
     """
 
     feed: str
     parts: tuple[Part, ...]
 
 
-# --- The inventory -------------------------------------------------------------------
-
-
 class Item(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An item, as all lists have it.
+    """A catalogue item, without its description.
 
-    :ivar picture: the name of one that was uploaded, or the address of one.
-    :ivar hidden: whether it is not for sale; only the staff sees it.
-    :ivar tax: the per cent that its price includes, where that is not the shop's.
-    :ivar group: of the items that share a page: sizes or colours of one thing, say.
-    :ivar option: what tells it from the others of its group.
+    :ivar picture: The name of an uploaded picture, or a URL.
+    :ivar hidden: Whether the item is not for sale and only visible to staff.
+    :ivar tax: The tax percentage included in its price, if it overrides the shop's.
+    :ivar group: The name shared by the variants (such as sizes) on one product page.
+    :ivar option: The label of this variant within its group.
     """
 
     id: str
@@ -324,15 +318,15 @@ class Item(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class DescribedItem(Item, frozen=True, omit_defaults=True):
-    """An item, with what its page says of it."""
+    """A catalogue item with its description."""
 
     description: str | None = None
 
 
 class DescribedItems(msgspec.Struct, frozen=True):
-    """As many items as fit, by id.
+    """A page of items with their descriptions, sorted by id.
 
-    :ivar next: what to give as ``after`` for the next ones, or null at the end.
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
     """
 
     items: tuple[DescribedItem, ...]
@@ -340,9 +334,9 @@ class DescribedItems(msgspec.Struct, frozen=True):
 
 
 class Imported(msgspec.Struct, frozen=True):
-    """What came of a catalogue that came in as a whole, or would.
+    """The result of a catalogue import, or of its dry run.
 
-    :ivar revision: the inventory's, with it.
+    :ivar revision: The inventory's revision after the import.
     """
 
     revision: int
@@ -353,35 +347,37 @@ class Imported(msgspec.Struct, frozen=True):
 
 
 class Staged(msgspec.Struct, frozen=True):
-    """A part of a catalogue is kept, and does not count yet."""
+    """One part of a catalogue import is stored, but not yet applied."""
 
     batch: str
     part: int
 
 
 class Inventory(msgspec.Struct, frozen=True):
-    """All items, by id, and the log index of the last change of any."""
+    """All items, sorted by id, and the log index of the latest change to any item."""
 
     revision: int
     items: tuple[Item, ...]
 
 
 class InventoryChanged(msgspec.Struct, frozen=True):
-    """The operator's change is made.
+    """A change to the catalogue was applied.
 
-    :ivar revision: the inventory's, with it. The items are for whoever wants them to
-        read: they are many, and the same for all changes of one moment.
+    The items are not included. There are many, so callers read them separately, and
+    concurrent callers share that read.
+
+    :ivar revision: The inventory's revision after the change.
     """
 
     revision: int
 
 
 class Changes(msgspec.Struct, frozen=True):
-    """What a watcher lacks to have the inventory of ``revision``.
+    """The changes that bring a subscriber's copy of the catalogue up to ``revision``.
 
-    :ivar full: ``items`` are all there are, and replace everything.
-    :ivar items: new or changed ones, by id.
-    :ivar removed: ids of items that are no more.
+    :ivar full: Whether ``items`` is the whole catalogue and replaces the copy.
+    :ivar items: The new and changed items, sorted by id.
+    :ivar removed: The ids of the removed items.
     """
 
     revision: int
@@ -390,11 +386,8 @@ class Changes(msgspec.Struct, frozen=True):
     removed: tuple[str, ...]
 
 
-# --- Staff ---------------------------------------------------------------------------
-
-
 class Token(msgspec.Struct, frozen=True):
-    """A program's way in, without the token itself."""
+    """An API token's name, rights and lifetime, without the secret."""
 
     name: str
     rights: tuple[str, ...]
@@ -403,20 +396,20 @@ class Token(msgspec.Struct, frozen=True):
 
 
 class Tokens(msgspec.Struct, frozen=True):
-    """All that are valid, by name."""
+    """All valid API tokens, sorted by name."""
 
     tokens: tuple[Token, ...]
 
 
 class StaffMember(msgspec.Struct, frozen=True):
-    """A shopper who may do some of what the operator does."""
+    """An account that has staff rights."""
 
     user: str
     rights: tuple[str, ...]
 
 
 class Staff(msgspec.Struct, frozen=True):
-    """All of them, by name."""
+    """All staff members, sorted by name."""
 
     staff: tuple[StaffMember, ...]
 
@@ -446,11 +439,11 @@ Answer = (
     | PriceChanged
     | Lapsed
 )
-"""Everything a machine may answer to a command."""
+"""Any result that a state machine can return for a command."""
 
 
 def cart_changed(cart: Cart) -> Refusal:
-    """Return the refusal that a shopper gets who has seen another cart."""
+    """Build the rejection for a checkout that specified an outdated cart version."""
     return Refusal(
         "cart_changed",
         "The cart has changed since it was looked at; nothing was ordered.",
@@ -465,7 +458,7 @@ def cart_changed(cart: Cart) -> Refusal:
 
 
 def out_of_stock(decision: OutOfStock) -> Refusal:
-    """Return the refusal that a shopper gets for lack of stock."""
+    """Build the rejection for a checkout with too little stock."""
     items = ", ".join(shortage.item for shortage in decision.shortages)
     return Refusal(
         "out_of_stock",
@@ -475,7 +468,7 @@ def out_of_stock(decision: OutOfStock) -> Refusal:
 
 
 def price_changed(decision: PriceChanged) -> Refusal:
-    """Return the refusal that a shopper gets when the total is not the expected one."""
+    """Build the rejection for a checkout whose total is not the expected one."""
     return Refusal(
         "price_changed",
         f"The total is {decision.total} by now, not what was expected;"
@@ -488,7 +481,7 @@ def price_changed(decision: PriceChanged) -> Refusal:
 
 
 def lapsed() -> Refusal:
-    """Return the refusal of a checkout that the inventory knows to be over."""
+    """Build the rejection for a checkout that the inventory regards as finished."""
     return Refusal(
         "conflict",
         "This checkout was cut off and has been undone; check out again.",

@@ -1,7 +1,7 @@
-"""A shard: its users' accounts, sessions, carts and orders.
+"""A shard's state machine: the accounts, sessions, carts and orders of its users.
 
-Of a user's call the session is looked at first, then the key, then the cart: a
-remembered key is answered whatever has become of the rest.
+A user's command is checked in this order: session, idempotency key, cart. A retry
+therefore gets its stored outcome even if the cart has changed since.
 """
 
 from __future__ import annotations
@@ -70,10 +70,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 UserCommand = AddToCart | SetQuantity | RemoveFromCart | MergeCart | BeginCheckout
-"""What a logged-in user does, perhaps under a key."""
+"""The commands that act on the cart of a logged-in customer."""
 
 OrderCommand = MarkOrder | CancelOrder | ConfirmPayment | ConfirmRefund
-"""What the staff does to an order, or its user."""
+"""The commands by which staff or the customer change an existing order."""
 
 UNKNOWN_ITEM: Final = Refusal("not_found", "There is no such item in the catalogue.")
 EMPTY_CART: Final = Refusal("empty_cart", "The cart is empty; add an item first.")
@@ -86,7 +86,7 @@ _DECODER = msgspec.json.Decoder(Stamped[ShardCommand])
 
 
 class Shard:
-    """The machine of a shard's group."""
+    """The state machine of a shard group."""
 
     kinds = (
         Group,
@@ -105,8 +105,7 @@ class Shard:
     )
 
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
-        """Apply one command, as :class:`~cartnet.replication.objects.machine.Machine`
-        says."""
+        """Apply the command in the log entry at ``index``, and return its result."""
         stamped = _DECODER.decode(payload)
         now = accounts.advance(tables, stamped.time)
         command = stamped.command
@@ -140,10 +139,11 @@ class Shard:
 
 
 def remembered(tables: Tables, command: KeyedCommand, now: int) -> Answer | None:
-    """Return the answer that the log would give without doing anything new.
+    """Return the result of a command if it is known without applying the command.
 
-    That is ``unauthenticated``, or what the command's key came to before; ``None``
-    where the command has no key, or a new one. A read: ``now`` is in Unix seconds.
+    That is ``unauthenticated``, or the outcome stored for the command's key. Return
+    None if the command has no key or a new one. This only reads; ``now`` is in Unix
+    seconds.
     """
     username = accounts.session_user(tables, command.session, now)
     if username is None:
@@ -153,7 +153,7 @@ def remembered(tables: Tables, command: KeyedCommand, now: int) -> Answer | None
 
 
 def _recall(tables: Tables, keyed: idempotency.KeyedCall, now: int) -> Answer | None:
-    """Return what the key's call came to, as things are now; ``None`` for a new key."""
+    """Return the result for a retried key, or None if the key is new."""
     recalled = idempotency.recall(tables, keyed, now)
     if recalled is None or isinstance(recalled, Refusal):
         return recalled
@@ -169,7 +169,7 @@ def _recall(tables: Tables, keyed: idempotency.KeyedCall, now: int) -> Answer | 
 
 
 def _do_once(tables: Tables, index: int, now: int, command: UserCommand) -> Answer:
-    """Do a user's command, unless its key tells what it came to before."""
+    """Apply a cart command, unless its key already has a stored outcome."""
     username = accounts.session_user(tables, command.session, now)
     if username is None:
         return accounts.UNAUTHENTICATED
@@ -184,7 +184,7 @@ def _do_once(tables: Tables, index: int, now: int, command: UserCommand) -> Answ
         case Cart():
             idempotency.remember(tables, index, now, keyed, None)
         case Frozen() | Refusal(code="unavailable" | "bad_request"):
-            # Nothing was decided: the same key may try again once that has passed.
+            # These outcomes are not final, so the client may retry with the same key.
             pass
         case Refusal():
             idempotency.remember(tables, index, now, keyed, answer)
@@ -207,7 +207,7 @@ def _do(
             quantity = carts.quantity_of(cart, command.item) + command.quantity
             return carts.change(tables, index, cart, command.item, quantity)
         case SetQuantity():
-            # What has left the catalogue may still be taken out of a cart.
+            # An item that has left the catalogue can still be removed from a cart.
             if command.unknown_item and command.quantity > 0:
                 return UNKNOWN_ITEM
             return carts.change(tables, index, cart, command.item, command.quantity)
@@ -226,7 +226,7 @@ def _do(
 
 
 def _handle(tables: Tables, index: int, now: int, command: OrderCommand) -> Answer:
-    """Do something to an order; cancelling and paying are done once by their nature."""
+    """Apply a command to an order. Cancelling and paying are idempotent anyway."""
     user = command.by or accounts.session_user(tables, command.session, now)
     if user is None:
         return accounts.UNAUTHENTICATED
@@ -251,11 +251,14 @@ def _handle_once(
     order: state.Order,
     command: MarkOrder | ConfirmRefund,
 ) -> Answer:
-    """Do it once: a repeated call must not undo what has come since, nor come to
-    something after all where it was refused."""
+    """Apply an order command, unless its key already has a stored outcome.
+
+    Without the key, a retry could undo a later change, or succeed after the first
+    attempt was rejected.
+    """
     if command.by is None:
-        return fulfilment.UNKNOWN  # Shoppers do none of this.
-    # A name that no user can have.
+        return fulfilment.UNKNOWN  # These commands are for staff only.
+    # No username can contain a colon.
     keyed = idempotency.keyed_call(f"staff:{command.by}", command)
     if keyed is not None:
         recalled = idempotency.recall(tables, keyed, now)
@@ -297,7 +300,7 @@ def _begin(
 def _finish(
     tables: Tables, now: int, command: FinishCheckout
 ) -> Order | Refusal | Nothing:
-    """End a pending order as the inventory decided; others stay what they are."""
+    """Apply the inventory's decision to an order, if the order is still pending."""
     order = orders.by_id(tables, command.order)
     if order is None:
         return Nothing()
@@ -323,7 +326,8 @@ def _decide(
         case PriceChanged():
             refusal = results.price_changed(decision)
         case Lapsed():
-            # Takings are kept for ever, so this order was not taken and cannot be.
+            # Allocations are never deleted, so this order had none, and cannot get one
+            # now.
             refusal = results.lapsed()
         case _:
             assert_never(decision)

@@ -1,8 +1,9 @@
-"""What the machines keep: each struct is a table, each of its fields a column.
+"""The tables that several state machines share.
 
-Columns that later versions have added stand behind the others, with their version and
-the default that older rows have. Amounts are integer minor units (cents), instants Unix
-seconds of log time.
+Each feature defines its own tables in its ``tables.py``. A struct is a table, and its
+fields are the columns. Columns added by later format versions come last, marked with
+their version and with the default for older rows. Amounts are integers in minor units
+(cents), and times are Unix seconds.
 """
 
 from __future__ import annotations
@@ -16,18 +17,18 @@ from cartnet.replication.objects.layout import TABLES, Since, stored
 
 __all__ = ["TABLES"]
 
-# --- Every machine's -----------------------------------------------------------------
-
 
 @stored("machine", "id", always=True, kept=True)
 class Group(msgspec.Struct, frozen=True, gc=False):
-    """The one object that tells of the group itself.
+    """The single row that describes the group itself.
 
-    :ivar group_id: the group's random id, null before its first command.
-    :ivar log_time: of the last command, in Unix seconds.
-    :ivar version: that the group speaks (:mod:`cartnet.base.versions`).
-    :ivar ahead: by how many seconds log time is ahead of the members' clocks.
-    :ivar first_version: the version at its first command; 0 if that was below 7.
+    :ivar group_id: The group's random id; null before its first command.
+    :ivar log_time: The log time of the last command, in Unix seconds.
+    :ivar version: The group's format version; see :mod:`cartnet.base.versions`.
+    :ivar ahead: The number of seconds by which log time is ahead of the members'
+        clocks.
+    :ivar first_version: The format version at the group's first command; 0 if that was
+        below 7.
     """
 
     id: int = 1
@@ -42,10 +43,10 @@ class Group(msgspec.Struct, frozen=True, gc=False):
 class RecordedCurrency(msgspec.Struct, frozen=True, gc=False):
     """The currency that the group's leaders were configured with.
 
-    :ivar code: the latest ISO 4217 code, or null; ``decimals`` belongs to it.
-    :ivar first_code: the first one recorded; with ``first_decimals`` it applies to
-        orders that have none of their own: those from before version 7, and those from
-        before the owner named a currency.
+    :ivar code: The latest ISO 4217 code, or null. ``decimals`` belongs to it.
+    :ivar first_code: The first code recorded. Together with ``first_decimals``, it
+        applies to orders that have no currency of their own, because they predate
+        version 7 or the first configured currency.
     """
 
     id: int
@@ -55,26 +56,20 @@ class RecordedCurrency(msgspec.Struct, frozen=True, gc=False):
     first_decimals: int
 
 
-# --- The directory -------------------------------------------------------------------
-
-
 @stored("homes", "username")
 class Home(msgspec.Struct, frozen=True, gc=False):
-    """The shard that a username lives on."""
+    """The shard that a username is assigned to."""
 
     username: str
     shard: str
 
 
-# --- Accounts and sessions: a shard's users, the inventory's operator ----------------
-
-
 @stored("accounts", "username")
 class Account(msgspec.Struct, frozen=True, gc=False):
-    """An account; a guest's has a name that nobody can log in with.
+    """An account. A guest's account has a name that is not a valid login.
 
-    :ivar creation_key: the idempotency key that it was made under, or null.
-    :ivar email: where its user gets mail, or null.
+    :ivar creation_key: The idempotency key of the call that created it, or null.
+    :ivar email: The user's email address, or null.
     """
 
     username: str
@@ -90,9 +85,10 @@ class Account(msgspec.Struct, frozen=True, gc=False):
     indexes=("look_alike_of_user ON look_alikes (username)",),
 )
 class LookAlike(msgspec.Struct, frozen=True, gc=False):
-    """The username that has taken all that look like it.
+    """A reservation that stops others from registering a look-alike of a username.
 
-    :ivar skeleton: the same for all of them; names of ASCII are their own.
+    :ivar skeleton: The form shared by all usernames that look alike. An ASCII name is
+        its own skeleton.
     """
 
     skeleton: str
@@ -101,9 +97,9 @@ class LookAlike(msgspec.Struct, frozen=True, gc=False):
 
 @stored("resets", "token", indexes=("resets_of_user ON resets (username, ends_at)",))
 class Reset(msgspec.Struct, frozen=True, gc=False):
-    """Who brings a token may set the account's password, once.
+    """A single-use password reset token.
 
-    :ivar token: its SHA-256, in hex.
+    :ivar token: The token's SHA-256, in hex.
     """
 
     token: str
@@ -121,10 +117,11 @@ class Reset(msgspec.Struct, frozen=True, gc=False):
     kept=True,
 )
 class Session(msgspec.Struct, frozen=True, gc=False):
-    """A login.
+    """A login session.
 
-    :ivar session: the SHA-256 of its token, in hex.
-    :ivar latest: when it ends however much it is used; 0 where that is ``ends_at``.
+    :ivar session: The SHA-256 of its token, in hex.
+    :ivar latest: The absolute expiry time, which activity cannot extend; 0 if that is
+        ``ends_at``.
     """
 
     session: str
@@ -134,9 +131,9 @@ class Session(msgspec.Struct, frozen=True, gc=False):
     latest: Annotated[int, Since(6)] = 0
 
 
-# Found by user and key. Rows are numbered by log index, so that the oldest are found
-# without an index on time; and within their user, so that the one too many is found
-# without counting.
+# Rows are looked up by user and key. The primary key is the log index, so the oldest
+# rows are found without an index on time. Rows are also numbered per user, so a user's
+# surplus key is found without counting.
 @stored(
     "remembered_keys",
     "username",
@@ -145,11 +142,11 @@ class Session(msgspec.Struct, frozen=True, gc=False):
     unique=("username, key", "username, number"),
 )
 class Key(msgspec.Struct, frozen=True, gc=False):
-    """What a user's call under an idempotency key came to.
+    """The stored outcome of a call that had an idempotency key.
 
-    :ivar arguments: canonical JSON, so that equal arguments are equal texts.
-    :ivar order_index: the log index of a checkout's ``begin_checkout``, or null.
-    :ivar refusal: the JSON of a refusal, or null.
+    :ivar arguments: Canonical JSON, so that equal arguments compare equal as strings.
+    :ivar order_index: For a checkout, the log index of its ``begin_checkout``.
+    :ivar refusal: The rejection as JSON, including its message, or null.
     """
 
     log_index: int
@@ -163,13 +160,11 @@ class Key(msgspec.Struct, frozen=True, gc=False):
     refusal: str | None
 
 
-# --- Carts and orders: a shard's -----------------------------------------------------
-
-
 class CartLine(msgspec.Struct, frozen=True, gc=False):
-    """An item in a cart.
+    """One line of a cart.
 
-    :ivar added_index: its place: the log index at which it came, or a later one.
+    :ivar added_index: The sort key: the log index at which the item was added, or
+        higher if one entry added several items.
     """
 
     item: str
@@ -181,9 +176,9 @@ class CartLine(msgspec.Struct, frozen=True, gc=False):
 class Cart(msgspec.Struct, frozen=True, gc=False):
     """A user's cart.
 
-    :ivar version: counts the changes of its lines.
-    :ivar pending: the id of the undecided order that freezes it, or null.
-    :ivar lines: in the order added.
+    :ivar version: The number of changes to its lines so far.
+    :ivar pending: The id of the pending order that has frozen the cart, or null.
+    :ivar lines: The lines, in the order in which they were added.
     """
 
     username: str
@@ -193,7 +188,7 @@ class Cart(msgspec.Struct, frozen=True, gc=False):
 
 
 class OrderLine(msgspec.Struct, frozen=True, gc=False):
-    """An ordered item; name and price are null until its stock is taken."""
+    """One line of an order. Name and price are null until stock has been allocated."""
 
     position: int
     item: str
@@ -217,23 +212,23 @@ class OrderLine(msgspec.Struct, frozen=True, gc=False):
     kept=lambda order: order is not None and order.placed_at is None,
 )
 class Order(msgspec.Struct, frozen=True, gc=False):
-    """An order: pending while ``placed_at`` is null, then placed.
+    """An order. It is pending while ``placed_at`` is null.
 
-    :ivar log_index: of its ``begin_checkout``.
-    :ivar order_id: the group's id and that index.
-    :ivar key: the idempotency key of its checkout, or null.
-    :ivar cart_version: of the cart that was ordered, where the checkout named it.
-    :ivar number: that people know it by, counted by the inventory.
-    :ivar shipping: its part of the total, null where nothing is said of it.
-    :ivar tax: the share of the total that is tax, likewise.
-    :ivar contact: the JSON of who gets it, or null.
-    :ivar found_by: what of that is searched for, folded.
-    :ivar status: ``unpaid`` or ``cancelled``; null where ``placed_at`` says it.
-    :ivar delivery: ``packed``, ``shipped`` or ``returned``; null while it is open.
-    :ivar changes: how many there have been since it was placed.
-    :ivar access_key: the secret of its private link. It is stored as it is, because
-        later mails contain the link.
-    :ivar decimals: of its amounts, which are in ``currency``; null before version 7.
+    :ivar log_index: The log index of its ``begin_checkout``.
+    :ivar order_id: The group's id and ``log_index``, joined by a hyphen.
+    :ivar key: The idempotency key of its checkout, or null.
+    :ivar cart_version: The version of the ordered cart, if the checkout specified it.
+    :ivar number: The order number, which the inventory assigns.
+    :ivar shipping: The shipping cost included in ``total``; null if none is configured.
+    :ivar tax: The amount of tax included in ``total``; null if no rate is configured.
+    :ivar contact: The recipient's contact details as JSON, or null.
+    :ivar found_by: The contact details, normalised for searching.
+    :ivar status: ``unpaid`` or ``cancelled``; null for a pending or placed order.
+    :ivar delivery: ``packed``, ``shipped`` or ``returned``; null means ``open``.
+    :ivar changes: The number of events after the one that placed it.
+    :ivar access_key: The secret in its private link. It is not hashed, because later
+        mails contain the link.
+    :ivar decimals: The number of decimals of its amounts; null before version 7.
     """
 
     log_index: int
@@ -261,9 +256,10 @@ class Order(msgspec.Struct, frozen=True, gc=False):
 
 @stored("last_order", "id", always=True, kept=True)
 class LastOrder(msgspec.Struct, frozen=True, gc=False):
-    """The last order begun, which outlives a refused one.
+    """A shard's order counters.
 
-    :ivar events: how many there have been of all orders.
+    :ivar log_index: The log index of the latest checkout, even if that was rejected.
+    :ivar events: The number of order events so far.
     """
 
     id: int = 1
@@ -277,10 +273,10 @@ class LastOrder(msgspec.Struct, frozen=True, gc=False):
     indexes=("events_of_order ON order_events (order_index, number)",),
 )
 class OrderEvent(msgspec.Struct, frozen=True, gc=False):
-    """An order was placed, or something has become of it; with the order as it was.
+    """An immutable record of a change to an order, with the order's state after it.
 
-    :ivar number: counts the events of all of a shard's orders; a database leaves gaps.
-    :ivar by: who did it: its user where null, or time alone.
+    :ivar number: The event's sequence number in its shard. PostgreSQL leaves gaps.
+    :ivar by: The user who made the change; null for the checkout and for an expiry.
     """
 
     number: int
@@ -297,10 +293,11 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False):
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)
 class Hold(msgspec.Struct, frozen=True, gc=False):
-    """An order whose stock may go back.
+    """A hold on the stock of an unpaid or cancelled order, which may be restocked.
 
-    :ivar ends_at: log time until which an unpaid one has it; 0 for a cancelled one,
-        which has it until the inventory has taken it back.
+    :ivar ends_at: For an unpaid order, the payment deadline in log time. For a
+        cancelled order it is 0, and the row remains until the inventory has restocked
+        the lines.
     """
 
     log_index: int
@@ -313,11 +310,11 @@ class Hold(msgspec.Struct, frozen=True, gc=False):
     indexes=("payments_due ON payments (log_index) WHERE due = 1",),
 )
 class Payment(msgspec.Struct, frozen=True, gc=False):
-    """What was paid for an order.
+    """The payment received for an order.
 
-    :ivar reference: what the provider calls it.
-    :ivar event: the number of the event that it was.
-    :ivar due: 1 while it has to be paid back.
+    :ivar reference: The payment provider's reference.
+    :ivar event: The number of the order event that recorded the payment.
+    :ivar due: 1 while a refund is due.
     """
 
     log_index: int
@@ -327,24 +324,22 @@ class Payment(msgspec.Struct, frozen=True, gc=False):
     due: int = 0
 
 
-# --- The inventory -------------------------------------------------------------------
-
-
 @stored("items", "item", indexes=("items_by_revision ON items (revision)",), kept=True)
 class Item(msgspec.Struct, frozen=True, gc=False):
-    """An item that there is or was.
+    """A catalogue item. Removed items keep their row.
 
-    ``initial_stock + operator_changes - stock`` is what was sold of it (S7).
+    ``initial_stock + operator_changes - stock`` is the number of units sold (S7).
 
-    :ivar removed: 1 where it has left the catalogue.
-    :ivar revision: the log index of its last change.
-    :ivar operator_changes: what the operator has put in, less what they took out.
-    :ivar category: what it is listed under, or null.
-    :ivar picture: the name of a picture that was uploaded, or the address of one.
-    :ivar hidden: 1 where nobody but the staff sees it, and nobody can buy it.
-    :ivar tax: the per cent that its price includes, where that is not the shop's.
-    :ivar item_group: the name of the page that it shares with its other sizes, say.
-    :ivar option: what tells it from these.
+    :ivar removed: 1 if the item has been removed from the catalogue.
+    :ivar revision: The log index of its last change.
+    :ivar operator_changes: The units that staff have added, minus those they removed.
+    :ivar category: The category under which it is listed, or null.
+    :ivar picture: The name of an uploaded picture, or a URL.
+    :ivar hidden: 1 if the item is not for sale and only visible to staff.
+    :ivar tax: The tax percentage included in its price, if it overrides the shop's.
+    :ivar item_group: The name shared by the variants (such as sizes) on one product
+        page.
+    :ivar option: The label of this variant within its group.
     """
 
     item: str
@@ -365,7 +360,7 @@ class Item(msgspec.Struct, frozen=True, gc=False):
 
 @stored("descriptions", "item")
 class Description(msgspec.Struct, frozen=True, gc=False):
-    """What is said of an item on its page; apart, since stock changes all the time."""
+    """An item's description. It has its own table because item rows change often."""
 
     item: str
     text: str
@@ -373,9 +368,9 @@ class Description(msgspec.Struct, frozen=True, gc=False):
 
 @stored("staged_items", "batch", "part")
 class StagedItems(msgspec.Struct, frozen=True, gc=False):
-    """A part of a catalogue that does not count yet.
+    """One part of a catalogue import that has not been applied yet.
 
-    :ivar items: their JSON, as they came.
+    :ivar items: The part's items, as JSON.
     """
 
     batch: str
@@ -385,7 +380,7 @@ class StagedItems(msgspec.Struct, frozen=True, gc=False):
 
 
 class TakingLine(msgspec.Struct, frozen=True, gc=False):
-    """An item that was taken, at the name and price of that instant."""
+    """One line of an allocation, with the item's name and price at that time."""
 
     position: int
     item: str
@@ -398,9 +393,9 @@ class TakingLine(msgspec.Struct, frozen=True, gc=False):
     "takings", "group_id", "order_index", lines="taking_lines", ordered_by="position"
 )
 class Taking(msgspec.Struct, frozen=True, gc=False):
-    """A shard's order whose lines were taken from stock; kept for ever.
+    """The stock allocated to one order. These rows are never deleted.
 
-    ``number``, ``shipping`` and ``tax`` are the order's.
+    ``number``, ``shipping`` and ``tax`` have the same values as in the order.
     """
 
     group_id: str
@@ -415,7 +410,7 @@ class Taking(msgspec.Struct, frozen=True, gc=False):
 
 @stored("returns", "group_id", "order_index")
 class Return(msgspec.Struct, frozen=True, gc=False):
-    """A taking whose lines went back into stock, once."""
+    """A record that an allocation was restocked, which prevents a second restock."""
 
     group_id: str
     order_index: int
@@ -424,9 +419,9 @@ class Return(msgspec.Struct, frozen=True, gc=False):
 
 @stored("refused_takes", "group_id", "order_index")
 class RefusedTake(msgspec.Struct, frozen=True, gc=False):
-    """A shard's order that was refused; kept until the shard reports it as finished.
+    """A rejected allocation. It is kept until the shard reports the order as finished.
 
-    :ivar decision: the JSON of the decision.
+    :ivar decision: The inventory's decision, as JSON.
     """
 
     group_id: str
@@ -436,10 +431,12 @@ class RefusedTake(msgspec.Struct, frozen=True, gc=False):
 
 @stored("finished_orders", "group_id", kept=True)
 class FinishedOrders(msgspec.Struct, frozen=True, gc=False):
-    """Through which index a shard's orders are finished, by its own word.
+    """The progress that one shard has reported to the inventory.
 
-    :ivar events: how many events of its orders have their places in the feed.
-    :ivar shard: the shard's name, once it has reported events at version 7.
+    :ivar finished_index: All of the shard's orders up to this log index are finished.
+    :ivar events: The number of the shard's events that have an offset in the order
+        feed.
+    :ivar shard: The shard's name, once it has reported events at version 7.
     """
 
     group_id: str
@@ -450,7 +447,7 @@ class FinishedOrders(msgspec.Struct, frozen=True, gc=False):
 
 @stored("order_counts", "id", kept=True)
 class OrderCounts(msgspec.Struct, frozen=True, gc=False):
-    """How many orders have a number, and how many events a place in the feed."""
+    """The inventory's counters: the last order number and the last feed offset."""
 
     id: int = 1
     numbers: int = 0
@@ -459,11 +456,11 @@ class OrderCounts(msgspec.Struct, frozen=True, gc=False):
 
 @stored("places", "place")
 class Places(msgspec.Struct, frozen=True, gc=False):
-    """Places in the feed, one after the other, for a shard's next events.
+    """A run of consecutive feed offsets, assigned to consecutive events of one shard.
 
-    :ivar place: the last one.
-    :ivar event: the number of the event that has it.
-    :ivar count: how many there are.
+    :ivar place: The last offset of the run.
+    :ivar event: The number of the event at that offset.
+    :ivar count: The length of the run.
     """
 
     place: int
@@ -474,12 +471,13 @@ class Places(msgspec.Struct, frozen=True, gc=False):
 
 @stored("receivers", "name", kept=True)
 class Receiver(msgspec.Struct, frozen=True, gc=False):
-    """Who is sent the feed: a webhook, or those who get mail.
+    """The progress of a subscriber to the order feed: a webhook or a mail queue.
 
-    :ivar place: of the last event that they have had.
-    :ivar failing_since: when the next one was first tried, or null.
-    :ivar why: what came of the last try, or null.
-    :ivar stopped: 1 once it was tried for too long.
+    :ivar place: The offset of the last event that it has received.
+    :ivar failing_since: The time of the first failed attempt at the next event, or
+        null.
+    :ivar why: The error of the last attempt, or null.
+    :ivar stopped: 1 if delivery was suspended after failing for too long.
     """
 
     name: str
@@ -502,15 +500,15 @@ class UndeliveredMail(msgspec.Struct, frozen=True, gc=False):
     """A mail about an order that the mail server has not accepted (since version 7).
 
     It holds no address and no text, because deleting an account does not reach the
-    inventory. Each attempt writes the mail anew from the event in the feed.
+    inventory. Each attempt builds the mail again from the event in the feed.
 
-    :ivar name: of its :class:`Receiver`.
-    :ivar place: of its event in the feed.
-    :ivar number: the order's number, or null.
-    :ivar event: what happened to the order, such as ``placed`` or ``shipped``.
-    :ivar why: the outcome of the last attempt.
-    :ivar due_at: when it is tried again or, if it has failed, forgotten.
-    :ivar failed: 1 if it is not tried again unless staff asks for that.
+    :ivar name: The name of its subscriber.
+    :ivar place: The feed offset of its event.
+    :ivar number: The order number, or null.
+    :ivar event: The kind of event, such as ``placed`` or ``shipped``.
+    :ivar why: The outcome of the last attempt.
+    :ivar due_at: The time of the next attempt or, if it has failed, of its deletion.
+    :ivar failed: 1 if it is only retried when staff request that.
     """
 
     name: str
@@ -526,10 +524,10 @@ class UndeliveredMail(msgspec.Struct, frozen=True, gc=False):
 
 @stored("tokens", "session", unique=("name",), kept=True)
 class Token(msgspec.Struct, frozen=True, gc=False):
-    """What a program proves its rights by.
+    """An API token.
 
-    :ivar session: the SHA-256 of the token, in hex.
-    :ivar rights: their names, with blanks between them.
+    :ivar session: The token's SHA-256, in hex.
+    :ivar rights: The names of its rights, separated by spaces.
     """
 
     session: str
@@ -541,10 +539,11 @@ class Token(msgspec.Struct, frozen=True, gc=False):
 
 @stored("staff", "username", kept=True)
 class StaffMember(msgspec.Struct, frozen=True, gc=False):
-    """A shopper who may do some of what the operator does.
+    """An account that has staff rights.
 
-    :ivar rights: their names, with blanks between them.
-    :ivar created_at: when the account was made: a later one of this name has none.
+    :ivar rights: The names of its rights, separated by spaces.
+    :ivar created_at: The account's creation time. It prevents a later account with the
+        same name from inheriting the rights.
     """
 
     username: str

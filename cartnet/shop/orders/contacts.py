@@ -1,4 +1,4 @@
-"""Who gets an order: as it is kept, and as it is searched for."""
+"""Encodes an order's contact details for storage and for searching."""
 
 from __future__ import annotations
 
@@ -13,21 +13,21 @@ _decode = msgspec.json.Decoder(Contact).decode
 
 
 def stored(contact: Contact) -> str:
-    """Return the JSON that is kept."""
+    """Encode a contact as the JSON that is stored in the order's row."""
     return _encode(contact).decode()
 
 
 def read(kept: str | None) -> Contact | None:
-    """Return what :func:`stored` has made, if anything."""
+    """Decode the stored JSON of a contact, if there is any."""
     return None if kept is None else _decode(kept)
 
 
 def found_by(contact: Contact) -> str:
-    """Return all of a contact that is searched for."""
+    """Return all fields of a contact as one normalised string for searching."""
     return folded("\n".join(filter(None, msgspec.structs.astuple(contact))))
 
 
 def folded(text: str) -> str:
-    """Return text without case and accents: people type neither when they search."""
+    """Remove case and accents, so that a search matches without them."""
     plain = unicodedata.normalize("NFKD", text.casefold())
     return "".join(each for each in plain if not unicodedata.combining(each))

@@ -1,4 +1,4 @@
-"""Has the inventory give the events of a shard's orders their places in the feed."""
+"""Reports a shard's new order events to the inventory, which assigns their offsets."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ T = TypeVar("T")
 
 
 class EventReports:
-    """Says how many events there are, on the shard's leader.
+    """Sends the shard's event count to the inventory while this replica is the leader.
 
-    That is one number, in memory, for however many have come meanwhile: an order costs
-    the inventory no entry of its own.
+    One report covers any number of new events, so the feed does not cost the inventory
+    a log entry per order.
 
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(
@@ -55,12 +55,14 @@ class EventReports:
         self._rounds = Rounds(seams.clock, self._report, logger, broken)
 
     def led(self) -> None:
-        """Former leaders may not have said all that they knew."""
+        """Report at once, because the previous leader may not have reported every
+        event.
+        """
         self._reported = 0
         self._rounds.wake()
 
     def applied(self) -> None:
-        """There may be news."""
+        """Schedule a report, because the applied entries may have added events."""
         if self._version != self._store.version:
             # An inventory that has just been upgraded does not know this shard's name.
             self._version, self._reported = self._store.version, 0

@@ -1,7 +1,7 @@
-"""What has become of a shard's orders: numbered events, for people and for programs.
+"""The numbered events that record each change to a shard's orders.
 
-Each is written by the entry that it came with. The inventory gives it a place among
-those of all shards (:mod:`cartnet.shop.orders.feed_offsets`).
+An event is written by the log entry that makes the change. The inventory later gives it
+an offset in the feed of all shards (:mod:`cartnet.shop.orders.feed_offsets`).
 """
 
 from __future__ import annotations
@@ -18,10 +18,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 BEGINNINGS: Final = ("placed", "unpaid")
-"""What the first event of an order says; all others are changes."""
+"""The kinds of an order's first event. All later events count as changes."""
 
 OF_ORDER: Final = "order_index = ? ORDER BY number"
-"""The search for all events of an order."""
+"""The SQL condition that selects all events of one order."""
 
 
 def record(
@@ -33,7 +33,7 @@ def record(
     note: str | None = None,
     internal_note: str | None = None,
 ) -> state.OrderEvent:
-    """Keep an order, which is another one by now, and number what has become of it."""
+    """Store the changed row of an order, and append an event for the change."""
     last = tables.get(state.LastOrder, 1)
     assert last is not None, "it is there from the start"
     if what not in BEGINNINGS:
@@ -60,26 +60,26 @@ def record(
 
 
 def count(tables: Tables) -> int:
-    """Return how many there have been."""
+    """Return the number of the shard's latest event."""
     last = tables.get(state.LastOrder, 1)
     assert last is not None, "it is there from the start"
     return last.events
 
 
 def between(tables: Tables, after: int, through: int) -> list[state.OrderEvent]:
-    """Return the events with numbers above one, up to another."""
+    """Return the events with the numbers ``after + 1`` to ``through``."""
     return tables.select(
         state.OrderEvent, "number > ? AND number <= ? ORDER BY number", after, through
     )
 
 
 def know(tables: Tables, order_index: int, events: list[state.OrderEvent]) -> None:
-    """Take all events of an order from who has read them, by :data:`OF_ORDER`."""
+    """Cache all events of an order, which the caller has read with :data:`BY_ORDER`."""
     tables.note((state.OrderEvent, order_index), events)
 
 
 def changes(tables: Tables, order: state.Order, through: int | None) -> list[Change]:
-    """Return what has become of an order since it was placed, up to an event."""
+    """Return an order's history after its first event, up to event ``through``."""
     if order.changes == 0:
         return []
     events = tables.notes.get((state.OrderEvent, order.log_index))
@@ -93,7 +93,7 @@ def changes(tables: Tables, order: state.Order, through: int | None) -> list[Cha
 
 
 def payment(tables: Tables, order: state.Order, happened: list[Change]) -> Paid | None:
-    """Return what was paid for an order, as far as its changes say so."""
+    """Return an order's payment, if the given part of its history includes one."""
     if not any(change.what in ("paid", "settled") for change in happened):
         return None
     paid = tables.get(state.Payment, order.log_index)

@@ -1,4 +1,4 @@
-"""What has become of all shards' orders, in one order: read place by place."""
+"""Reads and follows the order feed, which merges the order events of all shards."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 class Event(msgspec.Struct, frozen=True):
-    """An event, its order as the shard has encoded it."""
+    """A feed event. The order stays in the JSON that the shard sent."""
 
     cursor: str
     order: msgspec.Raw
@@ -45,11 +45,11 @@ _encode = msgspec.json.Encoder().encode
 
 
 class OrderFeed:
-    """Reads the feed from the inventory, which has its places, and from the shards.
+    """Reads the feed: offsets from the inventory, and their events from the shards.
 
-    :param ids: finds a shard by its random id.
-    :param request_timeout: seconds within which a read is answered.
-    :param with_access_keys: whether orders have their private links, for mails.
+    :param ids: Finds a shard by its random id.
+    :param request_timeout: The time limit for one read, in seconds.
+    :param with_access_keys: Whether orders include their access keys, which mails need.
     """
 
     def __init__(
@@ -73,10 +73,11 @@ class OrderFeed:
     # --- Reading ---------------------------------------------------------------------
 
     async def read(self, after: str | None, limit: int, deadline: float) -> list[Event]:
-        """Return the events that come next, at most ``limit``, and as many as fit a
-        line; none at the end.
+        """Return up to ``limit`` events after a cursor, as many as fit in one response.
 
-        :raises Refused: ``not_found`` for a cursor that the feed does not have.
+        The list is empty at the end of the feed.
+
+        :raises Refused: ``not_found`` if the cursor does not belong to this feed.
         """
         try:
             return await self._read(after, limit, deadline)
@@ -99,7 +100,7 @@ class OrderFeed:
             try:
                 orders[group_id] = iter(await self._read_parts(parts, deadline))
             except Refused as refused:
-                # What comes before its events can be had all the same.
+                # The events before this shard's first one can still be returned.
                 orders[group_id], away = iter(()), refused
         events = _in_order(places, orders)
         if away is not None and not events:
@@ -109,11 +110,11 @@ class OrderFeed:
     async def _read_parts(
         self, parts: list[Part], deadline: float
     ) -> list[msgspec.Raw]:
-        """Read a shard's events, between which it has no others, all at once."""
+        """Read the events of one shard's ranges, which are consecutive, in one call."""
         group_id, after, through = parts[0].group_id, parts[0].after, parts[-1].through
         shard = await self._ids.find(group_id, deadline)
         args = {"group_id": group_id, "after": after, "through": through}
-        # Events never change, so that any replica will do which has them by now.
+        # Events never change, so try a stale read from any replica first.
         for stale in (True, False):
             if shard is None:
                 break
@@ -138,15 +139,16 @@ class OrderFeed:
         if shard is not None:
             raise Refused("unavailable", "the events are not there yet: try again")
         await self._ids.confirm_lost(deadline)
-        # All files of that shard are lost, and its orders with them.
+        # That shard has lost all its data, so its events have no order.
         return [msgspec.Raw(b"null")] * (through - after)
 
     # --- Following -------------------------------------------------------------------
 
     async def next(self, after: str | None) -> list[Event]:
-        """Return the events that come next, however long that takes.
+        """Return the events after a cursor, and wait without a time limit if there are
+        none.
 
-        :raises Refused: ``not_found`` for a cursor that the feed does not have.
+        :raises Refused: ``not_found`` if the cursor does not belong to this feed.
         """
         while True:
             place = self._place
@@ -164,7 +166,7 @@ class OrderFeed:
                 await self._news()
 
     def _news(self) -> Deferred[None]:
-        """Fire once there may be something new."""
+        """Fire when the feed may have grown."""
         heard: Deferred[None] = Deferred(lambda _: self._leave(wake))
 
         def wake() -> None:
@@ -189,7 +191,7 @@ class OrderFeed:
         self._waiting.pop(wake, None)
 
     def stop(self) -> None:
-        """Follow it no longer."""
+        """Stop following the feed."""
         following, self._following = self._following, None
         if following is not None:
             following.stop()
@@ -198,7 +200,7 @@ class OrderFeed:
 def _in_order(
     places: Parts, orders: Mapping[str, Iterator[msgspec.Raw]]
 ) -> list[Event]:
-    """Put the shards' events into the feed's order, up to the first that is missing."""
+    """Merge the shards' events in feed order, and stop at the first missing event."""
     events: list[Event] = []
     room = ORDERS_PAGE_BYTES_MAX
     for part in places.parts:
@@ -219,7 +221,7 @@ def _by_shard(parts: Iterable[Part]) -> dict[str, list[Part]]:
 
 
 class Subscription:
-    """One who watches the feed: gets each event, in its order, as fast as they read."""
+    """Sends every feed event to one subscriber, in order, as fast as it reads them."""
 
     def __init__(
         self, feed: OrderFeed, after: str | None, sink: Sink, logger: Logger
@@ -251,11 +253,11 @@ class Subscription:
         self._sink.end(refused)
 
     def wake(self) -> None:
-        """The sink is writable again."""
+        """Resume sending, now that the sink is writable again."""
         room, self._room = self._room, None
         if room is not None:
             room.callback(None)
 
     def cancel(self) -> None:
-        """Send nothing more."""
+        """End the subscription."""
         self._sending.cancel()

@@ -1,4 +1,4 @@
-"""The feed of all shards' events: which place each has, and how far receivers are."""
+"""The inventory's side of the order feed: event offsets and subscribers' progress."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
 
 
 def last_place(tables: Tables) -> int:
-    """Return that of the newest event; 0 before the first."""
+    """Return the offset of the newest event, or 0 if there is none."""
     counts = tables.get(OrderCounts, 1)
     return 0 if counts is None else counts.places
 
 
 def place(tables: Tables, command: PlaceEvents) -> Nothing:
-    """Give the events of a shard that have none yet the next places, in their order."""
+    """Assign the next offsets to those events of a shard that have none yet."""
     known = tables.get(FinishedOrders, command.group_id)
     known = known or FinishedOrders(command.group_id, 0)
     if command.shard not in (None, known.shard):
@@ -49,7 +49,7 @@ def shards_with_orders(tables: Tables) -> list[str]:
 
 
 def note(tables: Tables, command: NoteReceiver) -> Nothing:
-    """Note how far a receiver is; a new one begins where the feed is now."""
+    """Record a subscriber's progress. A new one starts at the end of the feed."""
     known = tables.get(Receiver, command.name)
     if known is None:
         tables.put(Receiver(command.name, last_place(tables)))
@@ -67,7 +67,9 @@ def note(tables: Tables, command: NoteReceiver) -> Nothing:
 
 
 def keep(tables: Tables, command: KeepReceivers) -> Nothing:
-    """Forget all receivers but some."""
+    """Delete the subscribers that the command does not list, with their undelivered
+    mails.
+    """
     for each in receivers(tables):
         if each.name not in command.names:
             tables.remove(each)
@@ -77,12 +79,12 @@ def keep(tables: Tables, command: KeepReceivers) -> Nothing:
 
 
 def receivers(tables: Tables) -> list[Receiver]:
-    """Return all that there have been, by name."""
+    """Return all subscribers, sorted by name."""
     return tables.select(Receiver, "TRUE ORDER BY name")
 
 
 def parts(tables: Tables, place: int, limit: int) -> tuple[Part, ...]:
-    """Return which events have the next places after one, at most ``limit`` of them."""
+    """Return the ranges that cover the next ``limit`` offsets after ``offset``."""
     found = []
     for each in tables.select(Places, "place > ? ORDER BY place LIMIT ?", place, limit):
         first = max(place, each.place - each.count)

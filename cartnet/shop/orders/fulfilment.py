@@ -1,8 +1,7 @@
-"""What becomes of an order once it is placed: paid, packed, shipped, cancelled.
+"""Changes to a placed order: payment, packing, shipping, cancellation and refund.
 
-Of a payment, the end of the time for it and a cancellation that race the one that comes
-first in the log counts. Stock goes back when the inventory has heard of it: until then
-there is a :class:`~cartnet.shop.machines.state.Hold` that says so.
+If a payment, an expiry and a cancellation race, the first in the log wins. A cancelled
+order keeps a :class:`HoldRow` until the inventory has restocked its lines.
 """
 
 from __future__ import annotations
@@ -52,7 +51,7 @@ NOTHING_DUE: Final = Refusal("conflict", "Nothing has to be paid back for this o
 def mark(
     tables: Tables, now: int, order: state.Order, command: MarkOrder
 ) -> results.Order | Refusal:
-    """Note how far an order is on its way."""
+    """Set an order's delivery status and tracking number."""
     if order.placed_at is None:
         return PENDING
     if order.status is not None:
@@ -72,14 +71,14 @@ def mark(
 def cancel(
     tables: Tables, now: int, order: state.Order, command: CancelOrder, user: str
 ) -> Outcome:
-    """Cancel an order once; its stock is to go back, unless it is not fit for that."""
+    """Cancel an order, unless it is already cancelled, and schedule its restock."""
     if order.placed_at is None:
         return PENDING
     if order.status == "cancelled":
         return orders.standing(tables, order)
     if command.by is None and order.status != "unpaid":
         return PLACED
-    # Nobody but the shop can say that its goods are not to be sold again.
+    # Only staff can decide not to restock.
     _cancel(
         tables,
         now,
@@ -92,7 +91,7 @@ def cancel(
 
 
 def expire(tables: Tables, now: int, order: state.Order) -> orders.Standing:
-    """Cancel an order that was not paid, if its time is over."""
+    """Cancel an unpaid order if its payment deadline has passed."""
     hold = tables.get(state.Hold, order.log_index)
     if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
         _cancel(tables, now, order, None, "not paid in time", restock=True)
@@ -122,7 +121,7 @@ def _cancel(
 
 
 def finish_return(tables: Tables, order: state.Order) -> results.Order:
-    """The inventory has taken back what a cancelled order had."""
+    """Drop a cancelled order's hold, now that the inventory has restocked its lines."""
     hold = tables.get(state.Hold, order.log_index)
     if hold is not None and order.status == "cancelled":
         tables.remove(hold)
@@ -132,9 +131,10 @@ def finish_return(tables: Tables, order: state.Order) -> results.Order:
 def confirm_payment(
     tables: Tables, now: int, order: state.Order, command: ConfirmPayment, user: str
 ) -> results.Order | Refusal:
-    """Place an order that is paid; what comes too late is to be paid back.
+    """Record a payment. It places an unpaid order; for a cancelled one, a refund is
+    due.
 
-    The same payment has the same answer for good: the order as it was then.
+    Repeating a payment always returns the order as it was just after that payment.
     """
     if order.placed_at is None:
         return PENDING
@@ -153,7 +153,7 @@ def confirm_payment(
         return orders.then(tables, event)
     placed, what = order, "paid"
     if order.status is None:
-        what = "settled"  # It did not wait for that.
+        what = "settled"  # The order was placed without waiting for payment.
     elif order.status == "unpaid":
         hold = tables.get(state.Hold, order.log_index)
         assert hold is not None, "an unpaid order has its stock for a time"
@@ -172,7 +172,7 @@ def confirm_payment(
 def confirm_refund(
     tables: Tables, now: int, order: state.Order, command: ConfirmRefund, user: str
 ) -> results.Order | Refusal:
-    """Note that what was paid for a cancelled order has been paid back."""
+    """Record that the payment for a cancelled order has been refunded."""
     paid = tables.get(state.Payment, order.log_index)
     if paid is None or order.status != "cancelled":
         return NOTHING_DUE

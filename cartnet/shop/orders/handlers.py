@@ -1,4 +1,4 @@
-"""What a shard answers about its orders: to their users, and to balancers for staff."""
+"""A shard's handlers for order calls from customers and, through balancers, staff."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ if TYPE_CHECKING:
 
 
 class OrderCalls:
-    """Reads orders, and has their shard's log do what becomes of them.
+    """Handles the calls that read and change a shard's orders.
 
-    :ivar public: the methods for everybody who has a session here.
-    :ivar internal: those for balancers alone.
+    :ivar public: The handlers that any client may call, by call name.
+    :ivar internal: The handlers that only balancers may call, by call name.
     """
 
     def __init__(self, coordinator: Coordinator) -> None:
-        """:param coordinator: sees to it that stock goes back."""
+        """:param coordinator: Restocks cancelled orders."""
         self._coordinator = coordinator
         self.public: Mapping[str, Method] = {
             "list_orders": self._list_orders,
@@ -53,10 +53,10 @@ class OrderCalls:
         }
 
     answering: Answering
-    """Who has these methods; it is made of them."""
+    """Set by the owner after construction, because it is built from these handlers."""
 
     def _user(self, asked: Asked) -> Callable[[Tables], str | None]:
-        """Make a query for whose orders are meant; staff's sessions are elsewhere."""
+        """Return a query for the calling customer, which is None for staff."""
         if asked.caller.trusted and asked.request.session is None:
             return lambda tables: None
         return self.answering.user(asked)
@@ -85,7 +85,7 @@ class OrderCalls:
         return await self.answering.shown(asked, query)
 
     async def _view_order(self, asked: Asked) -> object:
-        """Show an order to whoever has its private link."""
+        """Return an order to a caller who has the secret of its private link."""
         found = await self.answering.read_now(
             asked, lambda tables: orders.find(tables, None, asked.args.order)
         )
@@ -108,7 +108,9 @@ class OrderCalls:
         return for_staff(order) if asked.args.by else for_customer(order)
 
     async def _change(self, asked: Asked) -> Order:
-        """Do something to an order; once its stock is back, if it is to go back."""
+        """Propose a change to an order. If that starts a restock, wait for it to
+        finish.
+        """
         session = None if asked.args.by else self.answering.session(asked)
         command = self.answering.command(asked, session)
         answer = await self.answering.propose(command, asked.deadline)
@@ -145,7 +147,9 @@ class OrderCalls:
         return await self.answering.read_now(asked, query)
 
     async def _list_events(self, asked: Asked) -> object:
-        """Say what became of orders: as many events as there are here, and fit."""
+        """Return the orders of the requested events that this replica has, up to a
+        page.
+        """
         args = asked.args
 
         def query(tables: Tables) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Tells whoever follows the feed of orders, at any replica, that there is news."""
+"""Serves ``watch_places``, which tells readers of the order feed that it has grown."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _encode = msgspec.json.Encoder().encode
 
 
 class _Watcher(Watcher):
-    """One who follows, and the last place that it has heard of."""
+    """A subscription, with the last offset that was sent to it."""
 
     def __init__(self, audience: Audience[_Watcher], sink: Sink) -> None:
         super().__init__(audience, sink)
@@ -39,9 +39,9 @@ class _Watcher(Watcher):
 
 
 class PlaceFeed:
-    """Sends the newest place, and again now and then.
+    """Sends the newest offset whenever it changes, and repeats it as a keep-alive.
 
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
     def __init__(

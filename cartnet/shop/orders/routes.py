@@ -1,4 +1,4 @@
-"""Orders as a balancer serves them: a shopper's from their shard, staff's from all."""
+"""A balancer's routes for order calls. Staff calls can span all shards."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 class _Placed(msgspec.Struct):
-    """As much of an order as tells its place among those of all shards."""
+    """The fields that determine an order's position in search results."""
 
     id: str
     placed_at: int | None
@@ -50,9 +50,9 @@ _PLACED: Final = msgspec.json.Decoder(_Placed)
 
 
 class OrderRoutes:
-    """Finds the shard of an order, and says who of the staff asks.
+    """Routes order calls to the order's shard, and checks staff rights.
 
-    :ivar methods: by call.
+    :ivar methods: The handlers, by call name.
     """
 
     def __init__(
@@ -93,7 +93,7 @@ class OrderRoutes:
         return (await self._look_up(order, asked))[1]
 
     async def _view(self, asked: Asked) -> object:
-        """Show an order to whoever has its private link."""
+        """Return an order to a caller who has the secret of its private link."""
         shard = await self._shard_of(asked.args.order, asked)
         return await shard.call(
             "view_order", asked.request.args, resend=True, deadline=asked.deadline
@@ -107,7 +107,7 @@ class OrderRoutes:
         return await self._routing.forward(asked, shard, write=True)
 
     async def pass_on(self, asked: Asked) -> object:
-        """Have an order's shard do what somebody of the staff asks for."""
+        """Check the caller's right, then forward the call to the order's shard."""
         staff = await self._confirm(asked)
         shard, _ = await self._look_up(asked.args.order, asked)
         answer = await self._routing.vouch(asked, shard, staff.user)
@@ -116,7 +116,7 @@ class OrderRoutes:
         return views.for_payments(msgspec.json.decode(answer, type=Order))
 
     async def _is_staffs(self, asked: Asked) -> bool:
-        """Whether a shopper has the right as well."""
+        """Return whether a customer also has the staff right for this call."""
         try:
             await self._confirm(asked)
         except Refused as refused:
@@ -131,7 +131,7 @@ class OrderRoutes:
         return await self._rights.require(asked.request.session, right, asked.deadline)
 
     async def _look_up(self, order: str, asked: Asked) -> tuple[Client, msgspec.Raw]:
-        """Return an order, and the shard that has it."""
+        """Return the shard that holds an order, and the order."""
         shard = await self._shard_of(order, asked)
         found = await shard.call(
             "get_order", {"order": order}, resend=True, deadline=asked.deadline
@@ -146,7 +146,7 @@ class OrderRoutes:
             raise UNKNOWN.refused()
         return shard
 
-    # --- All shards' -----------------------------------------------------------------
+    # --- Calls that span all shards --------------------------------------------------
 
     async def _find(self, asked: Asked) -> object:
         await self._confirm(asked)
@@ -166,7 +166,7 @@ class OrderRoutes:
     async def _watch(self, asked: Asked) -> Watching:
         await self._confirm(asked)
         after = asked.args.after
-        # A cursor that the feed does not have is refused at once.
+        # Read once, so that an invalid cursor fails before the watch starts.
         await self._feed.read(after, 1, asked.deadline)
 
         patience = asked.deadline - self._clock.seconds()
@@ -192,8 +192,9 @@ class OrderRoutes:
 
 
 def _merged(pages: list[_Page], limit: int) -> dict[str, object]:
-    """Make one page of the shards', newest first."""
-    # A shard that has more may have some between its last one and others' older ones.
+    """Merge the shards' pages into one page, newest first."""
+    # Stop at the newest `next` cursor. Beyond it, a shard may have orders that it has
+    # not returned yet.
     through = max((Mark.read(page.next) for page in pages if page.next), default=None)
     marked = sorted(
         ((_mark(order), order) for page in pages for order in page.orders),
@@ -221,4 +222,4 @@ def _folded(username: str) -> str:
     try:
         return canonical_username(username)
     except ValueError:
-        return username  # Nobody is called that.
+        return username  # An invalid name matches no order.

@@ -1,7 +1,8 @@
-"""Orders: begun with a copy of the cart's lines, then placed or forgotten.
+"""Creates and reads orders in a shard's state machine.
 
-An order's id is the group's random id and the log index of its ``begin_checkout``. A
-refused checkout leaves nothing.
+An order starts as a pending copy of the cart's lines. It is then either placed, or
+deleted if the checkout fails. Its id is the group's random id and the log index of its
+``begin_checkout``.
 """
 
 from __future__ import annotations
@@ -32,16 +33,16 @@ if TYPE_CHECKING:
 INDEX_MAX: Final = 2**63 - 1
 
 Standing = CheckoutBegun | ReturnBegun | results.Order
-"""An order, or what the inventory has to see to before anybody is told of it."""
+"""An order, or the saga that must finish before the order is returned to a caller."""
 
 
 # --- Reads ---------------------------------------------------------------------------
 
 
 def find(tables: Tables, username: str | None, order: str) -> results.Order | None:
-    """Return the order of that id, or ``None``: also where it is another user's.
+    """Return an order by id, or None if it does not exist or belongs to another user.
 
-    :param username: whose it has to be; anybody's where it is ``None``.
+    :param username: The required owner, or None to accept any owner.
     """
     found = by_id(tables, order)
     if found is None or username not in (None, found.username):
@@ -50,11 +51,11 @@ def find(tables: Tables, username: str | None, order: str) -> results.Order | No
 
 
 def listing(tables: Tables, username: str, limit: int, before: str | None) -> Orders:
-    """Return the user's newest orders, at most ``limit`` and as many as fit a line.
+    """Return up to ``limit`` of a user's orders, newest first, within one response.
 
-    :param before: the ``next`` of the page before, or ``None`` for the first page. That
-        order itself may have been refused meanwhile.
-    :raises Refused: ``not_found`` where ``before`` cannot be an order's id here.
+    :param before: The previous page's ``next``, or None for the first page. That order
+        itself need not exist any more.
+    :raises Refused: ``not_found`` if ``before`` is not an order id of this shard.
     """
     assert limit > 0
     below = INDEX_MAX
@@ -75,7 +76,7 @@ def listing(tables: Tables, username: str, limit: int, before: str | None) -> Or
 
 
 def fitting(found: Iterable[results.Order]) -> list[results.Order]:
-    """Return as many orders as fit a line."""
+    """Return the leading orders that fit in one response."""
     page: list[results.Order] = []
     room = ORDERS_PAGE_BYTES_MAX
     for order in found:
@@ -93,15 +94,15 @@ def _at(tables: Tables, index: int) -> state.Order:
 
 
 def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
-    """Return the orders that wait for the inventory's decision, oldest first."""
+    """Return the orders that await the inventory's decision, oldest first."""
     undecided = tables.select(state.Order, "placed_at IS NULL ORDER BY log_index")
     return tuple([begun(order) for order in undecided])
 
 
 def returning(tables: Tables, now: int) -> tuple[ReturnBegun, ...]:
-    """Return the orders whose stock is to go back by now, some at a time.
+    """Return one batch of the orders whose holds have expired.
 
-    Those that were not paid are to be cancelled first.
+    Unpaid orders among them must be cancelled before they are restocked.
     """
     ended = tables.select(
         state.Hold,
@@ -114,13 +115,15 @@ def returning(tables: Tables, now: int) -> tuple[ReturnBegun, ...]:
 
 
 def next_hold_end(tables: Tables) -> int:
-    """Return the log time from which on some order is :func:`returning`, if ever."""
+    """Return the log time at which the next hold expires, or ``INDEX_MAX`` if none
+    does.
+    """
     first = tables.select(state.Hold, "TRUE ORDER BY ends_at LIMIT 1")
     return first[0].ends_at if first else INDEX_MAX
 
 
 def unpaid(tables: Tables, username: str) -> Counter[str]:
-    """Return how much of each item is held for somebody who has not paid yet."""
+    """Return the units of each item in a user's unpaid orders."""
     held: Counter[str] = Counter()
     condition = "username = ? AND status = 'unpaid'"
     for order in tables.select(state.Order, condition, username):
@@ -130,7 +133,7 @@ def unpaid(tables: Tables, username: str) -> Counter[str]:
 
 
 def finished_index(tables: Tables) -> int:
-    """Return an index such that every order at or below it is decided, and for good."""
+    """Return a log index up to which all orders are permanently decided."""
     tables.cursor.execute("SELECT MIN(log_index) FROM orders WHERE placed_at IS NULL")
     oldest = tables.cursor.fetchone()[0]
     if oldest is not None:
@@ -141,7 +144,7 @@ def finished_index(tables: Tables) -> int:
 
 
 def by_id(tables: Tables, order: str) -> state.Order | None:
-    """Return the order of that id, whose ever it is."""
+    """Return an order's row by id, regardless of its owner."""
     index = index_in(order)
     found = None if index is None else tables.get(state.Order, index)
     return found if found is not None and found.order_id == order else None
@@ -150,9 +153,9 @@ def by_id(tables: Tables, order: str) -> state.Order | None:
 def shown(
     tables: Tables, order: state.Order, through: int | None = None
 ) -> results.Order:
-    """Return the order as people see it.
+    """Convert an order row to a response.
 
-    :param through: the last event of it that is told of.
+    :param through: The number of the last event to include in its history.
     """
     lines = [ShownLine(ln.item, ln.name, ln.quantity, ln.price) for ln in order.lines]
     changes = order_events.changes(tables, order, through)
@@ -160,7 +163,7 @@ def shown(
     pay_by = None
     if status == "unpaid":
         hold = tables.get(state.Hold, order.log_index)
-        # An event may tell of a time when it still could be paid.
+        # For a past event, the order may have been paid or cancelled since.
         if hold is not None and hold.ends_at:
             pay_by = group.date(tables, hold.ends_at)
     return results.Order(
@@ -186,7 +189,7 @@ def shown(
 
 
 def then(tables: Tables, event: state.OrderEvent) -> results.Order:
-    """Return the order of an event as it was then; its contact is today's."""
+    """Return an order as it was just after an event, but with its current contact."""
     order = replace(
         _at(tables, event.order_index),
         status=event.status,
@@ -197,8 +200,8 @@ def then(tables: Tables, event: state.OrderEvent) -> results.Order:
 
 
 def events(tables: Tables, after: int, through: int) -> Iterator[results.Order]:
-    """Give the orders of some events, each as it was then."""
-    # All at once: where a database has them, each search takes its time.
+    """Yield the order of each event in a range, as it was just after that event."""
+    # Cache all the orders with one query, to save round trips to PostgreSQL.
     tables.select(
         state.Order,
         "log_index IN"
@@ -211,14 +214,14 @@ def events(tables: Tables, after: int, through: int) -> Iterator[results.Order]:
 
 
 def begun(order: state.Order) -> CheckoutBegun:
-    """Return the pending order as the checkout's coordinator wants it."""
+    """Describe a pending order for the checkout coordinator."""
     assert order.placed_at is None
     lines = tuple([TakeLine(line.item, line.quantity) for line in order.lines])
     return CheckoutBegun(order.order_id, order.log_index, lines, order.expected_total)
 
 
 def standing(tables: Tables, order: state.Order) -> Standing:
-    """Return the order, or what the inventory has to see to first."""
+    """Return an order as a response, or the saga that has to finish first."""
     if order.placed_at is None:
         return begun(order)
     if order.status == "cancelled" and tables.get(state.Hold, order.log_index):
@@ -232,7 +235,7 @@ def standing(tables: Tables, order: state.Order) -> Standing:
 def begin(
     tables: Tables, index: int, group_id: str, cart: state.Cart, command: BeginCheckout
 ) -> state.Order:
-    """Copy the lines of a cart, which has some, into a new pending order."""
+    """Copy the lines of a non-empty cart into a new pending order."""
     assert cart.lines, "an empty cart has been refused"
     order = state.Order(
         index,
@@ -263,10 +266,10 @@ def begin(
 def place(
     tables: Tables, now: int, order: state.Order, taken: Taken, payment_seconds: int
 ) -> results.Order:
-    """Give a pending order the names, prices and total at which it was taken.
+    """Place a pending order with the names, prices and total of its allocation.
 
-    :param payment_seconds: for so long its stock is held until it is paid, if it is to
-        be.
+    :param payment_seconds: The time for which stock is held for an unpaid order; 0 if
+        no payment is awaited.
     """
     assert order.placed_at is None
     assert [(line.item, line.quantity) for line in order.lines] == [
@@ -297,7 +300,7 @@ def place(
 
 
 def index_in(order: str) -> int | None:
-    """Return the log index that an order's id ends with, if it looks like one."""
+    """Return the log index at the end of an order id, or None if it is malformed."""
     digits = order.rpartition("-")[2]
     if not (digits.isascii() and digits.isdecimal() and len(digits) <= 18):
         return None

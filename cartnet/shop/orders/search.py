@@ -1,4 +1,4 @@
-"""Searches among a shard's orders, newest first, for those who run the shop."""
+"""The staff's search of one shard's orders, newest first."""
 
 from __future__ import annotations
 
@@ -18,14 +18,13 @@ if TYPE_CHECKING:
 
 
 class Wanted(msgspec.Struct, frozen=True):
-    """Which orders; what is null does not matter.
+    """The criteria of a search. A null field matches every order.
 
-    :ivar text: a number, an id, a tracking number or a payment's reference; or part of
-        a username or of a contact.
-    :ivar since: placed at that instant or later, and before ``until``.
-    :ivar refund: only those that have to be paid back.
-    :ivar before: only those behind the order that this says, in the order of all
-        shards.
+    :ivar text: An order number, order id, tracking number or payment reference; or part
+        of a username or of the contact details.
+    :ivar since: The earliest time of placement. ``until`` is the exclusive upper bound.
+    :ivar refund: Whether to select only the orders for which a refund is due.
+    :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
     status: str | None = None
@@ -43,7 +42,7 @@ _MARK: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
 
 
 class Mark(NamedTuple):
-    """An order's place among those of all shards: later ones are greater."""
+    """An order's sort key across all shards. Newer orders compare greater."""
 
     placed_at: int
     group_id: str
@@ -55,7 +54,7 @@ class Mark(NamedTuple):
 
     @classmethod
     def read(cls, text: str) -> Mark:
-        """:raises ValueError: it is none."""
+        """Parse the string form of a position, or raise ValueError."""
         if not _MARK.fullmatch(text):
             raise ValueError(text)
         placed_at, group_id, index = text.split("-")
@@ -66,15 +65,15 @@ class Mark(NamedTuple):
 
 
 def find(tables: Tables, wanted: Wanted) -> Orders:
-    """Return the newest of the wanted orders, as many as fit a line.
+    """Return the newest matching orders that fit in one response.
 
-    :raises ValueError: ``before`` is no order's mark.
+    :raises ValueError: ``before`` is not a valid position.
     """
     conditions, values = _conditions(wanted)
     if wanted.before is not None:
         mark = Mark.read(wanted.before)
         own = group.group_id(tables) or ""
-        # Of one second the groups come one after the other.
+        # Orders placed in the same second are sorted by group id, then by log index.
         below = mark.log_index if own == mark.group_id else 0
         if own < mark.group_id:
             below = orders.INDEX_MAX
@@ -84,8 +83,8 @@ def find(tables: Tables, wanted: Wanted) -> Orders:
         )
         values += [mark.placed_at, mark.placed_at, below]
         if wanted.status != "pending":
-            # The same once more, as an index on time can use it: a late page costs no
-            # more than the first.
+            # Repeat the bound in a form that can use the index on `placed_at`, so that
+            # later pages cost no more than the first.
             conditions.append("placed_at <= ?")
             values.append(mark.placed_at)
     found = tables.select(
@@ -129,7 +128,8 @@ def _conditions(wanted: Wanted) -> tuple[list[str], list[Any]]:
         conditions.append("placed_at < ?")
         values.append(wanted.until)
     if wanted.status == "unpaid":
-        # These are few, and known: no need to look at all orders.
+        # Every unpaid order has a hold, and that table is small, so this avoids a full
+        # scan.
         conditions.append("log_index IN (SELECT log_index FROM holds)")
     if wanted.refund:
         conditions.append("log_index IN (SELECT log_index FROM payments WHERE due = 1)")

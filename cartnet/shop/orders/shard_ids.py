@@ -1,4 +1,4 @@
-"""Which shard an order is on: its id begins with the shard's own random one."""
+"""Finds an order's shard from the group id at the start of the order id."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ if TYPE_CHECKING:
 
 
 class ShardIds:
-    """Asks all shards for a group's id, once.
+    """Maps group ids to shards by querying each shard, and caches the result.
 
-    :param shards: by name.
+    :param shards: The clients of the shards, by name.
     :param check: None if this process does not look for missing shards.
     """
 
@@ -28,15 +28,15 @@ class ShardIds:
         self._known: dict[str, Client] = {}
 
     async def find(self, group_id: str, deadline: float) -> Client | None:
-        """Return the shard of an id; ``None`` where it is none's, any more.
+        """Return the shard that has a group id, or None if no shard has it.
 
-        :raises Refused: one does not answer, and it is none of the others'.
+        :raises Refused: A shard did not respond, and none of the others has the id.
         """
         known = self._known.get(group_id)
         if known is not None:
             return known
         away: Refused | None = None
-        # An id never changes, so that any replica will do which knows it.
+        # A group id never changes, so try a stale read from any replica first.
         for stale in (True, False):
             away = None
             for shard in self._shards.values():
@@ -59,13 +59,13 @@ class ShardIds:
         return None
 
     async def confirm_lost(self, deadline: float) -> None:
-        """Confirm that an id which no shard has belongs to a shard that lost its data.
+        """Confirm that an unknown group id belongs to a shard that lost its data.
 
-        :raises Refused: it may belong to a shard that the configuration lacks.
+        :raises Refused: It may instead belong to a shard that the configuration lacks.
         """
         if self._check is not None:
             await self._check.require_complete(deadline)
 
     def forget(self, group_id: str) -> None:
-        """The shard that had this id has another one by now."""
+        """Remove a group id from the cache, because its shard now has another id."""
         self._known.pop(group_id, None)

@@ -1,6 +1,6 @@
 """The parts of an order that each audience may see.
 
-Every answer passes through one of these functions. Only the mail sender reads whole
+Every response passes through one of these functions. Only the mail sender reads whole
 orders.
 """
 
@@ -25,12 +25,12 @@ def for_customer(order: Order) -> Order:
 
 
 def for_staff(order: Order) -> Order:
-    """Remove the private link, which would outlast the rights of whoever read it."""
+    """Remove the access key, which would still work after the reader's rights end."""
     return replace(order, access_key=None)
 
 
 def for_payments(order: Order) -> Order:
-    """Remove from the staff's view whatever identifies the customer, and free text.
+    """Remove free text and the customer's identity from the staff's view of an order.
 
     Payment references stay, because the payment provider chose them.
     """

@@ -4,7 +4,6 @@ An order's totals are in checkout/allocation.py.
 
 Read in this order::
 
-    currencies.py     decimals of currencies, and the formatting of amounts
     rules.py          the recorded currency in the state machine
     shop_currency.py  finds the shop's currency and records it
     cart_prices.py    adds names, prices and shipping to a cart

@@ -1,4 +1,4 @@
-"""A shard's cart, with the names and prices of a balancer's catalogue."""
+"""Adds names and prices from a balancer's catalogue cache to a shard's cart."""
 
 from __future__ import annotations
 
@@ -28,9 +28,10 @@ _CART = msgspec.json.Decoder(_Answered)
 def priced(
     answer: msgspec.Raw, catalogue: Mapping[str, Item], terms: Terms, version: int
 ) -> PricedCart:
-    """Put names, prices and the total that a checkout comes to into a shard's cart.
+    """Add names, prices and the checkout total to a cart that a shard returned.
 
-    :param version: that all speak to whom the cart's user may send the next call.
+    :param version: The format version of the processes that may get the user's next
+        call.
     """
     cart = _CART.decode(answer)
     lines = []

@@ -38,12 +38,12 @@ class Currency(NamedTuple):
     decimals: int
 
     def format(self, amount: int) -> str:
-        """Write an amount of the smallest unit, as in ``CHF 73.88``."""
+        """Format an amount in minor units, as in ``CHF 73.88``."""
         number = written(amount, self.decimals)
         return number if self.code is None else f"{self.code} {number}"
 
 
 def written(amount: int, decimals: int, point: str = ".") -> str:
-    """Return an amount of the smallest unit as people write it."""
+    """Format an amount in minor units as a decimal number, such as ``73.88``."""
     digits = f"{amount:0{decimals + 1}}"
     return f"{digits[:-decimals]}{point}{digits[-decimals:]}" if decimals else digits

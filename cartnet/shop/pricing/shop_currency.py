@@ -31,7 +31,9 @@ _EXAMPLE_PRICE: Final = 1250
 
 
 def ask_origin(inventory: Client) -> Origin:
-    """Make the function that asks the inventory which version created the shop."""
+    """Return a function that fetches the shop's first format version from the
+    inventory.
+    """
 
     async def ask(deadline: float) -> int:
         try:
@@ -50,11 +52,11 @@ def ask_origin(inventory: Client) -> Origin:
 
 
 class ShopCurrency:
-    """The currency of today's prices.
+    """The currency of the current prices.
 
-    The configuration decides it, except for the few currencies to which older releases
-    gave the wrong decimals. Shops created by those releases keep these decimals, so the
-    inventory is asked once how old the shop is.
+    The configuration determines it, except for the few currencies to which older
+    releases gave the wrong decimals. Shops created by those releases keep these
+    decimals, so the inventory is queried once for the version that created the shop.
     """
 
     def __init__(self, shop: Shop, origin: Origin) -> None:
@@ -63,7 +65,10 @@ class ShopCurrency:
         self._origin = origin
 
     async def get(self, deadline: float) -> Currency:
-        """:raises Refused: ``unavailable`` if the inventory is needed and is down."""
+        """Return the currency.
+
+        :raises Refused: ``unavailable`` if the inventory is needed and is down.
+        """
         if self._decimals is None:
             is_new = await self._origin(deadline) >= versions.V7
             table = iso_decimals if is_new else decimals_before_v7
@@ -72,9 +77,9 @@ class ShopCurrency:
 
 
 class CurrencyRecorder:
-    """A leader's task that writes the configured currency to the group's log.
+    """A leader task that writes the configured currency to the group's log.
 
-    :param logger: gets a warning when the currency changes; None for no warning.
+    :param logger: Receives a warning when the currency changes; None for no warning.
     """
 
     def __init__(

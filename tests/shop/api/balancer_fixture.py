@@ -1,4 +1,4 @@
-"""A balancer's router among scripted groups: one member each, which leads."""
+"""A balancer's router, connected to scripted groups that have one member each."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ CART = {
 def request_for(
     call: str, args: dict[str, Any] | None = None, **fields: Any
 ) -> Request:
-    """Make a request as it comes off the wire."""
+    """Build a request by encoding and decoding it, as if it came from the network."""
     line = {"id": 1, "call": call, "args": args or {}, **fields}
     return decode_request(msgspec.json.encode(line))
 
 
 class Visitor:
-    """Who asks."""
+    """A fake caller with an address."""
 
     def __init__(self, address: str = "127.0.0.1", *, trusted: bool = False) -> None:
         self.address = address
@@ -52,7 +52,7 @@ class Visitor:
 
 
 class Balancing:
-    """The scripted groups of a small cluster, and a balancer's side of it."""
+    """A router and its catalogue cache, with the scripted groups that they call."""
 
     def __init__(self) -> None:
         self.world = world = World(1)
@@ -97,7 +97,7 @@ class Balancing:
         return self.it.members[0]
 
     def stock(self, revision: int = 5, **more: Any) -> None:
-        """Let the catalogue hear of two items."""
+        """Fill the catalogue cache with two items."""
         self.catalogue.start()
         self.world.clock.run_for(0.1)
         event = {"revision": revision, "full": True, "items": ITEMS, "removed": []}
@@ -113,7 +113,7 @@ class Balancing:
         plain: bool = True,
         **fields: Any,
     ) -> Any:
-        """Ask the router, and let time pass until it answers."""
+        """Send a call to the router, and advance the clock until it responds."""
         request = request_for(call, args, **fields)
         answer = self.lb.run(self.router.call(request, caller or Visitor()))
         return msgspec.json.decode(msgspec.json.encode(answer)) if plain else answer

@@ -1,4 +1,4 @@
-"""A shard and an inventory as their calls answer, without sockets."""
+"""The handlers of a shard and an inventory, on in-memory groups without sockets."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ REQUEST_TIMEOUT = 3.0
 
 @dataclass(frozen=True)
 class From:
-    """A connection: a replica's, proven, or a stranger's."""
+    """A fake connection. It is ``trusted`` if it has proved the cluster secret."""
 
     trusted: bool
     address: str = "127.0.0.1"
@@ -42,9 +42,9 @@ STRANGER = From(trusted=False)
 
 
 class FirstPasswords:
-    """What one replica has on its disk of the operator's first password.
+    """A fake of the file in which a replica keeps the generated operator password.
 
-    :ivar refused: what its disk raises, if anything.
+    :ivar write_error: The error that writing the file raises, if any.
     """
 
     def __init__(self, told: list[str]) -> None:
@@ -70,7 +70,7 @@ class FirstPasswords:
 
 
 class Shop:
-    """Three replicas of a shard, three of the inventory; the first of each leads."""
+    """A shard and an inventory with three replicas each."""
 
     def __init__(
         self,
@@ -107,7 +107,7 @@ class Shop:
             self._begin(name)
 
     def _begin(self, name: str) -> None:
-        """Have a replica answer calls."""
+        """Create the handlers of one replica."""
         calls: Calls
         if name in self.shard.members:
             log = self.shard.members[name]
@@ -137,16 +137,16 @@ class Shop:
         log.calls[:] = [calls]
 
     def logged(self) -> list[str]:
-        """What the replicas' logs have."""
+        """Return the lines that the replicas have logged."""
         return [formatEvent(event) for event in self._events]
 
     def restart(self, name: str) -> None:
-        """Forget what a replica has in memory."""
+        """Replace a replica's handlers, which loses their in-memory state."""
         self.calls[name].stop()
         self._begin(name)
 
     def open(self) -> Shop:
-        """Let both groups have a leader."""
+        """Elect the first replica of each group as its leader."""
         self.inventory.elect("it0")
         self.shard.elect("s1r0")
         return self
@@ -160,7 +160,9 @@ class Shop:
         caller: From = REPLICA,
         **fields: Any,
     ) -> Deferred[Any]:
-        """Send a request to a replica, by way of its line; fire with plain JSON."""
+        """Encode a request and send it to a replica. Fire with the response as plain
+        JSON.
+        """
         plain = dict(args or {})
         line = encode_request(next(self._ids), call, plain, **fields)
         answer = self.calls[replica].call(decode_request(line), caller)
@@ -180,7 +182,7 @@ class Shop:
         resend: bool,
         deadline: float | None = None,
     ) -> msgspec.Raw:
-        """Call the inventory, as its client does."""
+        """Call the inventory's leader, as the real group client would."""
         self.inventory_calls.append(call)
         leader = self.inventory.leader
         if self.inventory_down or leader is None:

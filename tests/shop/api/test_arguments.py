@@ -25,10 +25,7 @@ def decode(call: str, args: Any, *, trusted: bool = False) -> Any:
 
 
 class GoodArgumentsTests(SynchronousTestCase):
-    """Arguments that are in order."""
-
     def test_every_call(self) -> None:
-        """Each call's arguments are taken as they are meant."""
         a = arguments
         good: list[tuple[str, dict[str, Any], Any]] = [
             ("create_account", {"username": "\uff21NN", "password": "p" * 8},
@@ -65,7 +62,6 @@ class GoodArgumentsTests(SynchronousTestCase):
             self.assertIs(type(decode(call, args)), type(expected))
 
     def test_replicas_calls(self) -> None:
-        """What replicas alone may ask comes out as it went in."""
         lines = (TakeLine("A", 1), TakeLine("B", 2))
         for call, args in [
             ("locate", arguments.Locate("ann")),
@@ -86,8 +82,6 @@ class GoodArgumentsTests(SynchronousTestCase):
 
 
 class BadArgumentsTests(SynchronousTestCase):
-    """Arguments that are not."""
-
     def assert_bad(self, call: str, args: Any, message: str) -> None:
         with self.assertRaises(Refused) as raised:
             decode(call, args)
@@ -95,7 +89,7 @@ class BadArgumentsTests(SynchronousTestCase):
         self.assertEqual(raised.exception.message, message)
 
     def test_quantities(self) -> None:
-        """A quantity that is none is named, shown, and told what would be right."""
+        """The error names the argument, its valid range and the value received."""
         should = "quantity must be an integer from 1 to 1000000, not "
         for quantity, shown in [
             ("0", "0"), ("-1", "-1"), ("1000001", "1000001"), ("1" + "0" * 12, None),
@@ -111,7 +105,6 @@ class BadArgumentsTests(SynchronousTestCase):
             self.assertEqual(raised.exception.code, "bad_request")
 
     def test_every_integer_is_bounded(self) -> None:
-        """No integer argument takes a boolean, a fraction, a string or too much."""
         cases: list[tuple[str, dict[str, Any], str]] = [
             ("set_quantity", {"item": "A"}, "quantity"),
             ("update_inventory", {"item": "A"}, "quantity_change"),
@@ -128,7 +121,6 @@ class BadArgumentsTests(SynchronousTestCase):
                 self.assertEqual(raised.exception.code, "bad_request")
 
     def test_names_and_shape(self) -> None:
-        """A call, an argument or a key that is wrong is named."""
         item = (
             "1 to 64 characters without control characters, and no blank at either end"
         )
@@ -156,7 +148,6 @@ class BadArgumentsTests(SynchronousTestCase):
             self.assert_bad(call, args, message)
 
     def test_item_names(self) -> None:
-        """A name is short, in any script, and holds no control character."""
         rest = {"item": "A", "price": 1, "stock": 1}
         longest = "ไ" * ITEM_NAME_CHARACTERS_MAX
         decode("put_item", {**rest, "name": longest})
@@ -167,7 +158,6 @@ class BadArgumentsTests(SynchronousTestCase):
             self.assertIn("name must be", raised.exception.message)
 
     def test_passwords_are_never_shown(self) -> None:
-        """A password's length is refused without a word of what it was."""
         for password in ["hunter2", "x" * 129, 12345678, ["hunter22"]]:
             self.assert_bad(
                 "login",
@@ -180,7 +170,6 @@ class BadArgumentsTests(SynchronousTestCase):
             self.assertNotIn("hunter", raised.exception.message)
 
     def test_operator_is_reserved(self) -> None:
-        """Nobody creates the operator, in whatever letters."""
         for username in ["operator", "OPERATOR", "\uff4fperator"]:
             self.assert_bad(
                 "create_account",
@@ -189,14 +178,12 @@ class BadArgumentsTests(SynchronousTestCase):
             )
 
     def test_lines_of_a_take(self) -> None:
-        """A checkout of another shard is held to the forms of items and quantities."""
         for line in [{"item": "A", "quantity": 0}, {"item": "", "quantity": 1}]:
             args = {"group_id": "g", "index": 7, "lines": [line], "finished": 6}
             with self.assertRaises(Refused):
                 decode("take", args, trusted=True)
 
     def test_takes_that_no_machine_could_apply(self) -> None:
-        """What every replica would stop at never gets into the log."""
         line = {"item": "A", "quantity": 1}
         many = [{"item": f"i{at}", "quantity": 1} for at in range(CART_LINES_MAX + 1)]
         for lines in ([], [line, line], many):

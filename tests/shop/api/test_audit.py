@@ -1,4 +1,4 @@
-"""What the audit log has of calls."""
+"""Tests of the records that calls leave in the audit log."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ class AuditTests(SynchronousTestCase):
         self.addCleanup(self.market.stop)
 
     def test_who_did_what(self) -> None:
-        """Operator, programs and customers have their names; shopping has no line."""
         market = self.market
         ada = market.log_in("s1", "ada")
         market.order(ada)
@@ -43,7 +42,7 @@ class AuditTests(SynchronousTestCase):
         self.assertEqual(market.acts[1].args, {"item": "A", "price": 7})
 
     def test_no_secrets(self) -> None:
-        """Not even a password that was typed for a name."""
+        """No secret is logged, not even a password that was typed as the username."""
         market = self.market
         session = market.ask("login", username="operator", password=PASSWORD)["session"]
         market.ask(
@@ -60,7 +59,7 @@ class AuditTests(SynchronousTestCase):
             self.assertNotIn(secret, repr(market.acts))
 
     def test_flood(self) -> None:
-        """Strangers get few lines, staff all; how many are missing is said."""
+        """Rejected calls are rate limited, and the dropped records are counted."""
         market = self.market
         for _ in range(AUDIT_OTHERS_PER_MINUTE_MAX + 5):
             self.assertRaises(Refused, market.ask, "remove_item", item="A")
@@ -71,7 +70,9 @@ class AuditTests(SynchronousTestCase):
         self.assertEqual((done.who, done.left_out), ("operator", 5))
 
     def test_flood_of_timeouts(self) -> None:
-        """A customer is no staff just because nobody could tell in time."""
+        """A call that times out before the rights check is not treated as a staff
+        action.
+        """
         market = self.market
         ada, bob = market.log_in("s1", "ada"), market.log_in("s1", "bob")
         till = market.ask(
@@ -92,7 +93,6 @@ class AuditTests(SynchronousTestCase):
         )
 
     def test_flood_of_cancellations(self) -> None:
-        """Cancelling an order again succeeds, as often as its customer likes."""
         market = self.market
         ada = market.log_in("s1", "ada")
         order = market.order(ada)["id"]

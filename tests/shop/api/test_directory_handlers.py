@@ -22,7 +22,7 @@ BALANCER = Visitor(trusted=True)
 
 
 class DirectoryTests(SynchronousTestCase):
-    """Homes out of the balancers' log, and everything else from the router."""
+    """A balancer's handlers: the username directory, and delegation to the router."""
 
     def setUp(self) -> None:
         self.balancing = Balancing()
@@ -67,7 +67,6 @@ class DirectoryTests(SynchronousTestCase):
         return str(failure.value.code)
 
     def test_assigned_once(self) -> None:
-        """A username's home is drawn once and never changes."""
         home = self.ask("assign", "ann")["shard"]
 
         self.assertIn(home, {"s1", "s2"})
@@ -76,29 +75,24 @@ class DirectoryTests(SynchronousTestCase):
         self.assertEqual(self.ask("locate", "ann"), {"shard": home})
 
     def test_homes_spread(self) -> None:
-        """Users spread over the shards."""
         homes = {self.ask("assign", f"user{at}")["shard"] for at in range(40)}
 
         self.assertEqual(homes, {"s1", "s2"})
 
     def test_unknown(self) -> None:
-        """A name without a home has none, and locating does not give it one."""
         self.assertEqual(self.ask("locate", "ann"), {"shard": None})
         self.assertEqual(self.ask("locate", "ann"), {"shard": None})
 
     def test_follower_says_who_leads(self) -> None:
-        """A follower neither locates nor assigns."""
         for call in ("locate", "assign"):
             self.assertEqual(self.refused(call, member="lb1"), "not_leader")
 
     def test_between_balancers_alone(self) -> None:
-        """Who has not proved the secret may not ask for homes."""
         for call in ("locate", "assign"):
             code = self.refused(call, caller=Visitor())
             self.assertEqual(code, "forbidden")
 
     def test_shop_is_served_by_followers(self) -> None:
-        """The shop API is served whatever the replica's role."""
         self.balancing.inventory.answer = lambda request: ok(revision=1, items=[])
         answers: list[object] = []
         for calls in self.calls.values():
@@ -110,7 +104,6 @@ class DirectoryTests(SynchronousTestCase):
         self.assertEqual(len(answers), 3)
 
     def test_located_here(self) -> None:
-        """A home that this replica has applied is found without a leader."""
         self.ask("assign", "ann")
         self.memory.elect(None)
         log = self.memory.members["lb2"]
@@ -124,7 +117,6 @@ class DirectoryTests(SynchronousTestCase):
         self.assertEqual(self.balancing.directory.calls, calls_before)
 
     def test_located_in_vain(self) -> None:
-        """Where this replica's disk does not answer soon, it is time for the leader."""
         log = self.memory.members["lb2"]
         log.reads_hang = True
         located = located_by(log, self.memory.clock)
@@ -137,7 +129,6 @@ class DirectoryTests(SynchronousTestCase):
         self.assertEqual(refused.code, "unavailable")
 
     def test_group_is_founded(self) -> None:
-        """The first leader gives the group its id, the next ones keep it."""
         founded = [entry for entry in self.memory.entries if b"found" in entry]
         self.memory.elect("lb1")
 
@@ -147,13 +138,11 @@ class DirectoryTests(SynchronousTestCase):
         )
 
     def test_former_assignment_stands(self) -> None:
-        """Two leaders' draws for one name give it one home."""
         self.memory.propose(self.memory.members["lb0"], AssignShard("ann", "s2"))
 
         self.assertEqual(self.ask("assign", "ann"), {"shard": "s2"})
 
     def test_stopped(self) -> None:
-        """A balancer that stops leaves no call waiting for the log, and no timer."""
         self.memory.holds = True
         asked = self.calls["lb0"].call(
             request_for("assign", {"username": "ann"}), BALANCER

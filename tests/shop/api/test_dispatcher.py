@@ -20,8 +20,6 @@ if TYPE_CHECKING:
 
 
 class AnsweringTests(SynchronousTestCase):
-    """What all groups' calls have in common."""
-
     def setUp(self) -> None:
         self.clock = Clock()
         self.group = MemoryGroup("s1", "shard", self.clock)
@@ -57,25 +55,20 @@ class AnsweringTests(SynchronousTestCase):
         return refused.code
 
     def test_arguments_are_decoded(self) -> None:
-        """A method gets its arguments in canonical form."""
         answer = self.successResultOf(self._send("locate"))
 
         self.assertEqual(answer, {"username": "ada"})
 
     def test_internal_calls(self) -> None:
-        """Calls between replicas are nobody else's."""
         self.assertEqual(self._code(self._send("locate", STRANGER)), "forbidden")
 
     def test_unknown_calls(self) -> None:
-        """What the group does not answer is a bad request."""
         self.assertEqual(self._code(self._send("get_inventory")), "bad_request")
 
     def test_refusals_of_the_log(self) -> None:
-        """What the log refused is the call's answer."""
         self.assertEqual(self._code(self._send("ping")), "unauthenticated")
 
     def test_in_bounded_time(self) -> None:
-        """A proposal without an answer is a timeout, and leaves no timer behind."""
         self.group.holds = True
         sent = self._send("ping")
         self.clock.advance(2.9)
@@ -87,13 +80,11 @@ class AnsweringTests(SynchronousTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_broken_beliefs(self) -> None:
-        """A broken belief fails the call and stops the replica."""
         self.failureResultOf(self._send("status"), AssertionError)
 
         self.assertIs(self.broken[0].type, AssertionError)
 
     def test_stop(self) -> None:
-        """Who waits when the replica stops hears that the outcome is unknown."""
         self.group.holds = True
         sent = self._send("ping")
 

@@ -35,9 +35,9 @@ TAKE = {
 
 
 class Threads:
-    """What is done in threads is done at once, and heard of later.
+    """A fake thread pool that runs functions at once, but delays their results.
 
-    :ivar waiting: what nobody has heard of yet, and who will.
+    :ivar waiting: The results not yet delivered, each with its Deferred.
     """
 
     def __init__(self) -> None:
@@ -51,13 +51,13 @@ class Threads:
         return heard
 
     def finish(self) -> None:
-        """Tell of the first one."""
+        """Deliver the oldest result."""
         heard, result = self.waiting.pop(0)
         heard.callback(result)
 
 
 class InventoryTestCase(SynchronousTestCase):
-    """An inventory that is open."""
+    """Base class for tests against an inventory that has a leader."""
 
     operator_password: str | None = PASSWORD
 
@@ -92,10 +92,9 @@ class InventoryTestCase(SynchronousTestCase):
 
 
 class ItemTests(InventoryTestCase):
-    """What there is, and who may change it."""
+    """Reading and changing items."""
 
     def test_what_there_is(self) -> None:
-        """Anyone sees the items, by id, with their revision."""
         inventory = self.ok("get_inventory", caller=STRANGER)
 
         self.assertEqual(
@@ -109,10 +108,9 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(refused.details, {"leader": "127.0.0.1:5005"})
 
     def test_nobody_else_changes_stock(self) -> None:
-        """No stranger changes anything, with whatever session."""
         entries = len(self.shop.inventory.entries)
         sessions = (None, "it." + "x" * 43, self.login())
-        entries += 1  # the login's
+        entries += 1  # The login added one entry.
 
         for call, args in (*OPERATOR_CALLS.items(), ("take", TAKE)):
             for session in sessions:
@@ -122,7 +120,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(len(self.shop.inventory.entries), entries)
 
     def test_balancers_pass_on_no_one_elses_session(self) -> None:
-        """What needs the operator's session takes no other, and not none."""
         for call in ("put_item", "remove_item", "update_inventory"):
             for session in (None, "s1." + "x" * 43, "it." + "x" * 43):
                 refused = self.refused(call, OPERATOR_CALLS[call], session=session)
@@ -132,7 +129,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(self.stock(), {"A": 100, "B": 100, "C": 100})
 
     def test_the_operator(self) -> None:
-        """The operator puts, changes, removes and resets; each is a new revision."""
         session = self.login()
         put = self.ok("put_item", ITEM, session=session)
         inventory = self.ok("get_inventory")
@@ -155,7 +151,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(self.stock(), {"A": 100, "B": 100, "C": 100})
 
     def test_once_per_key(self) -> None:
-        """The operator's keys work as users' do."""
         session = self.login()
         change = {"item": "A", "quantity_change": -40}
 
@@ -165,7 +160,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(self.stock()["A"], 60)
 
     def test_the_admin_line(self) -> None:
-        """The admin line sets stock and resets without a session."""
         self.ok("set_stock", {"item": "A", "stock": 5})
         self.assertEqual(self.stock()["A"], 5)
 
@@ -176,7 +170,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(refused.code, "not_found")
 
     def test_find_item(self) -> None:
-        """A replica asks about one item, and the leader answers."""
         found = self.ok("find_item", {"item": "A"})
         self.assertEqual(found["item"]["price"], 100)
         self.assertEqual(self.ok("find_item", {"item": "Z"}), {"item": None})
@@ -184,7 +177,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(refused.code, "not_leader")
 
     def test_take(self) -> None:
-        """A shard's take is decided once, however often it comes."""
         for _ in range(3):
             decision = self.ok("take", TAKE)
             self.assertEqual((decision["type"], decision["total"]), ("taken", 200))
@@ -196,8 +188,6 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(self.stock()["A"], 98)
 
     def test_conservation(self) -> None:
-        """The leader tells the cluster's own whether stock is conserved, at any time
-        of its office and of another's."""
         for index in range(3):
             self.ok("take", {**TAKE, "index": 10 + index})
             balance = self.ok("conservation")
@@ -214,7 +204,6 @@ class ItemTests(InventoryTestCase):
         self.assertTrue(self.ok("conservation", to=FOLLOWER)["conserved"])
 
     def test_watch(self) -> None:
-        """Anyone watches, at any replica."""
         events: list[Any] = []
 
         class Sink:
@@ -248,7 +237,6 @@ class OperatorTests(InventoryTestCase):
         return password
 
     def test_made_once(self) -> None:
-        """The first leader makes a password, tells it once, and it works."""
         self.assertEqual(len(self._kept()), 20)
         session = self.login(self._kept())
 
@@ -264,13 +252,11 @@ class OperatorTests(InventoryTestCase):
         self.assertEqual(len(self.shop.operator_passwords), 1)
 
     def test_not_in_the_log(self) -> None:
-        """The made password stands in no log."""
         log = b"\n".join(self.shop.inventory.entries).decode()
 
         self.assertNotIn(self._kept(), log)
 
     def test_lost(self) -> None:
-        """A lost password is replaced by one that is told; nobody stays logged in."""
         lost, session = self._kept(), self.login(self._kept())
 
         password = self.ok("reset_operator_password")["password"]
@@ -284,7 +270,7 @@ class OperatorTests(InventoryTestCase):
         self.assertEqual(self.refused("login", credentials).code, "unauthenticated")
 
     def test_lost_and_configured(self) -> None:
-        """A configured password counts again, and is told to nobody."""
+        """The configured password is valid again, and is not in the response."""
         self.shop = Shop(PASSWORD).open()
         change = {"password": PASSWORD, "new_password": "another password"}
         self.ok("change_password", change, session=self.login())
@@ -295,14 +281,12 @@ class OperatorTests(InventoryTestCase):
         self.login()
 
     def test_guessing_is_slowed_down(self) -> None:
-        """The operator's password is guarded as users' are."""
         wrong = {"username": "operator", "password": "wrong password"}
         codes = [self.refused("login", wrong).code for _ in range(6)]
 
         self.assertEqual(codes, ["unauthenticated"] * 5 + ["rate_limited"])
 
     def test_logins_are_logged(self) -> None:
-        """Who has logged in as the operator, and who has tried, but not how often."""
         wrong = {"username": "operator", "password": "wrong password"}
         for number in range(10 * STRANGERS_LINES_PER_MINUTE_MAX):
             self.shop.clock.advance(0.1)
@@ -318,7 +302,7 @@ class OperatorTests(InventoryTestCase):
 
 
 class FormingTests(InventoryTestCase):
-    """The first leader of a group, and what may come in between."""
+    """Failures while the first leader creates the group id and the password."""
 
     operator_password = None
 
@@ -326,7 +310,6 @@ class FormingTests(InventoryTestCase):
         self.shop = Shop(self.operator_password)
 
     def test_the_group_gets_an_id(self) -> None:
-        """Each group draws one id, which no later leader changes."""
         self.shop.open()
         ids = {self.shop.inventory.query(group_id), self.shop.shard.query(group_id)}
         self.assertEqual(len(ids - {None}), 2)
@@ -338,7 +321,6 @@ class FormingTests(InventoryTestCase):
         self.assertEqual(again, ids)
 
     def test_a_lost_answer(self) -> None:
-        """Who made the password tells it, though the answer was lost."""
         self.shop.inventory.answers_lost = 2
         self.shop.open()
         self.shop.clock.pump([REQUEST_TIMEOUT, DUTY_RETRY_SECONDS_MAX] * 3)
@@ -347,7 +329,6 @@ class FormingTests(InventoryTestCase):
         self.login(password)
 
     def test_deposed_before_the_answer(self) -> None:
-        """A leader that is deposed before its password is applied tells it still."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         self.shop.inventory.commit()
@@ -359,7 +340,6 @@ class FormingTests(InventoryTestCase):
         self.assertEqual(len(self.shop.operator_passwords), 1)
 
     def test_another_leader_was_first(self) -> None:
-        """Of two leaders that each made a password, the applied one's is told."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         self.shop.inventory.commit()
@@ -374,8 +354,9 @@ class FormingTests(InventoryTestCase):
         self.ok("login", credentials, to="it1")
 
     def test_crash_before_the_answer(self) -> None:
-        """A password that was applied when its replica had died is told by its next
-        incarnation, whoever leads then."""
+        """If the proposer crashed before its password was applied, it publishes it
+        after the restart.
+        """
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         dead = self.shop.inventory.members["it0"]
@@ -394,7 +375,6 @@ class FormingTests(InventoryTestCase):
         self.ok("login", credentials, to="it1")
 
     def test_crash_before_the_proposal(self) -> None:
-        """A password that another replica's came before is never told."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         self.shop.inventory.lose()
@@ -409,7 +389,6 @@ class FormingTests(InventoryTestCase):
         self.assertIsNone(self.shop.first_passwords["it0"].proposed())
 
     def test_crash_of_the_first_leader(self) -> None:
-        """A replica that leads again after a crash proposes the password it made."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         made = self.shop.first_passwords["it0"].proposed()
@@ -423,7 +402,6 @@ class FormingTests(InventoryTestCase):
         self.assertEqual(self.shop.operator_passwords, [made])
 
     def test_not_served_before(self) -> None:
-        """Once the inventory is served its operator's password has been told."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         refused = self.refused("get_inventory")
@@ -438,8 +416,6 @@ class FormingTests(InventoryTestCase):
         self.ok("get_inventory")
 
     def test_a_late_look(self) -> None:
-        """A look at the disk that comes back after a password was made does not have it
-        forgotten, whichever of the first looks that is."""
         for late in range(len(self._with_threads()[1].waiting)):
             shop, threads = self._with_threads()
             looks = len(threads.waiting)
@@ -451,7 +427,7 @@ class FormingTests(InventoryTestCase):
             self.assertEqual(len(shop.operator_passwords), 1, late)
 
     def _with_threads(self) -> tuple[Shop, Threads]:
-        """A shop whose inventory has just got its first leader."""
+        """Return a shop whose inventory has just elected its first leader."""
         threads = Threads()
         shop = Shop(None, threads)
         self.addCleanup(shop.stop)
@@ -459,7 +435,6 @@ class FormingTests(InventoryTestCase):
         return shop, threads
 
     def test_a_disk_that_refuses(self) -> None:
-        """What cannot be written down is not proposed; it is tried again."""
         first = self.shop.first_passwords["it0"]
         first.refused = OSError(28, "No space left on device")
         self.shop.open()
@@ -471,7 +446,6 @@ class FormingTests(InventoryTestCase):
         self.assertEqual(len(self.shop.operator_passwords), 1)
 
     def test_configured(self) -> None:
-        """A configured password is taken, and told to nobody."""
         self.shop = Shop(PASSWORD).open()
 
         self.login()
@@ -479,7 +453,6 @@ class FormingTests(InventoryTestCase):
         self.assertEqual(self.shop.operator_passwords, [])
 
     def test_no_account_yet(self) -> None:
-        """Before there is an operator, nobody is one, and no password is wrong."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         account = self.shop.inventory.query(

@@ -1,4 +1,4 @@
-"""The feed of orders tells a shard that lost its data from one that is missing."""
+"""The order feed distinguishes a shard that lost its data from an unconfigured one."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.verification.offline.cluster_files import topology
 
 
 class Directory:
-    """Names the shards in use, or refuses."""
+    """A fake directory that returns the shards in use, or raises an error."""
 
     def __init__(self, answer: list[str] | Refused) -> None:
         self._answer = answer
@@ -33,7 +33,7 @@ class Directory:
 
 
 class UnknownShardTests(SynchronousTestCase):
-    """The next events belong to an id that no configured shard (s1, s2) has."""
+    """The next events belong to a group id that no configured shard (s1, s2) has."""
 
     def read(self, answer: list[str] | Refused) -> Deferred[list[Event]]:
         clock, shard = Clock(), Shard()
@@ -49,7 +49,6 @@ class UnknownShardTests(SynchronousTestCase):
         return Deferred.fromCoroutine(feed.read(None, 10, 1.0))
 
     def test_lost(self) -> None:
-        """If no shard is missing, the orders are lost and the feed goes on."""
         events = self.successResultOf(self.read(["s1", "s2"]))
 
         self.assertEqual([bytes(event.order) for event in events], [b"null", b"null"])
@@ -60,7 +59,6 @@ class UnknownShardTests(SynchronousTestCase):
         self.assertIn("shard s3 is missing", str(failure.value))
 
     def test_directory_cannot_say(self) -> None:
-        """The feed waits while the directory is down or runs an older release."""
         for refused in (Refused("unavailable", "down"), Refused("bad_request", "old")):
             failure = self.failureResultOf(self.read(refused), Refused)
             self.assertEqual(cast("Refused", failure.value).code, "unavailable")

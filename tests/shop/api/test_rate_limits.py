@@ -1,4 +1,4 @@
-"""Limits by address, account and call."""
+"""Tests of the configured rate limits per address, account and call."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class RateTests(SynchronousTestCase):
         self.addCleanup(self.market.stop)
 
     def admitted(self, call: str, address: str, session: str | None = None) -> int:
-        """How many of ten are."""
+        """Make up to ten calls, and return the number that were admitted."""
         self.market.caller = From(trusted=False, address=address)
         for count in range(10):
             try:
@@ -34,7 +34,7 @@ class RateTests(SynchronousTestCase):
         return 10
 
     def test_address(self) -> None:
-        """Each has its own, for a call and for all; refusals use nothing up."""
+        """Each address has its own limits, and rejected calls do not count."""
         self.open(address_limit="all=5 get_shop=2")
         self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
         self.assertEqual(self.admitted("get_inventory", "192.0.2.1"), 3)
@@ -44,7 +44,7 @@ class RateTests(SynchronousTestCase):
         self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
 
     def test_account(self) -> None:
-        """Another address does not help; a session's first call tells whose it is."""
+        """A session's first call is not counted, because its user is not known yet."""
         self.open(account_limit="whoami=3")
         ada, bob = self.market.log_in("s1", "ada"), self.market.log_in("s1", "bob")
         self.assertEqual(self.admitted("whoami", "192.0.2.1", ada), 1 + 3)
@@ -53,7 +53,6 @@ class RateTests(SynchronousTestCase):
         self.assertEqual(self.admitted("whoami", "192.0.2.1", self.market.operator), 10)
 
     def test_wrong_settings(self) -> None:
-        """No mistake leaves a shop without its limit unnoticed."""
         for text in ("600", "all=0", "all=99999", "all=1 all=2", "all = 1"):
             self.assertRaises(ConfigurationError, shop, address_limit=text)
         limited = shop(account_limit="all=9 checkout=1 chekout=1 take=1")

@@ -37,7 +37,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "update_inventory": {"item": "A", "quantity_change": -1},
 }
 TOKENS = st.text(st.characters(exclude_characters="\0", codec="utf-8"), max_size=20)
-"""What a line may hold."""
+"""Any string that the line protocol can carry."""
 ACCOUNT = {"username": "ann", "password": "a good password"}
 HERE = {"address": "127.0.0.1"}
 ORDER = {"id": "o1", "status": "placed", "lines": [], "total": 0, "placed_at": 1}
@@ -48,7 +48,7 @@ def answer_with(body: dict[str, Any], request: dict[str, Any]) -> dict[str, Any]
 
 
 class Routing(SynchronousTestCase):
-    """A router among scripted groups."""
+    """Base class for tests of a router that is connected to scripted groups."""
 
     def setUp(self) -> None:
         self.balancing = Balancing()
@@ -66,29 +66,25 @@ class Routing(SynchronousTestCase):
 
 
 class SessionTests(Routing):
-    """Whose session it is decides which group is asked."""
+    """The session token determines the group that receives a call."""
 
     def test_without(self) -> None:
-        """What needs a session is unauthenticated without one, and sent nowhere."""
         for call in CART_CALLS | ORDER_CALLS | CATALOGUE_CALLS | {"whoami", "logout"}:
             self.assertEqual(self.refused(call).code, "unauthenticated", call)
         self.assertEqual(self.shard.asked_for, [])
 
     def test_of_no_group(self) -> None:
-        """A token that no group gave out is unauthenticated."""
         for token in ("", "s9.token", "lb.token", "S1.token", "."):
             for call in ("get_cart", "put_item", "whoami"):
                 code = self.refused(call, session=token).code
                 self.assertEqual(code, "unauthenticated")
 
     def test_operator_has_no_cart(self) -> None:
-        """The operator's session is forbidden to use carts, and has no own orders."""
         for call in CART_CALLS | ORDER_CALLS - {"get_order"}:
             code = self.refused(call, session="it.token").code
             self.assertEqual(code, "forbidden", call)
 
     def test_user_is_no_operator(self) -> None:
-        """A user's session is forbidden to change the inventory, without rights."""
         self.shard.answer = lambda request: ok(user="ann", created_at=1)
         self.inventory.answer = lambda request: ok(user="ann", rights=[])
         for call in CATALOGUE_CALLS:
@@ -97,7 +93,6 @@ class SessionTests(Routing):
         self.assertEqual(set(self.inventory.calls), {"find_staff"})
 
     def test_prefix_names_the_group(self) -> None:
-        """A token goes to the group that its prefix names, as it is."""
         groups = {
             "s1.token": self.shard,
             "s2.a.b": self.balancing.s2.members[0],
@@ -109,7 +104,6 @@ class SessionTests(Routing):
             self.assertEqual(member.asked_for[-1]["session"], token)
 
     def test_logout(self) -> None:
-        """Logging out ends the session where it lives."""
         self.shard.answer = lambda request: ok(user="ann")
 
         self.assertEqual(self.ask("logout", session="s1.token"), {})
@@ -118,23 +112,20 @@ class SessionTests(Routing):
     @given(TOKENS, st.sampled_from(sorted(CART_CALLS | CATALOGUE_CALLS)))
     @examples(50)
     def test_any_token(self, token: str, call: str) -> None:
-        """No token whatever makes anything but a refusal, or a call of its group."""
         if token.partition(".")[0] not in {"s1", "s2", "it"}:
             code = self.refused(call, session=token).code
             self.assertEqual(code, "unauthenticated")
 
 
 class FormTests(Routing):
-    """Form is checked before anything is asked."""
+    """Calls are validated before they are forwarded."""
 
     def test_unknown_call(self) -> None:
-        """A call that is none of the shop's is a bad request; internal ones too."""
         for call in ("nonsense", "take", "find_item", "supervise", "set_stock"):
             code = self.refused(call, {}, session="s1.token").code
             self.assertEqual(code, "bad_request", call)
 
     def test_bad_arguments(self) -> None:
-        """Arguments out of form are a bad request."""
         for args in (
             {"item": "A", "quantity": 0},
             {"item": "A", "quantity": True},
@@ -152,7 +143,6 @@ class AccountTests(Routing):
         self.directory.answer = lambda request: ok(shard=shard)
 
     def test_create(self) -> None:
-        """An account is located, then created there under the caller's key."""
         self.home("s1")
         self.shard.answer = lambda request: ok(user="ann", shard="s1")
 
@@ -163,7 +153,6 @@ class AccountTests(Routing):
         self.assertEqual(self.shard.asked_for[0]["key"], "mine")
 
     def test_create_without_a_key(self) -> None:
-        """Without a key the router draws one, so that it can ask again."""
         self.home("s1")
         self.shard.answer = lambda request: ok(user="ann")
         self.ask("create_account", ACCOUNT)
@@ -174,14 +163,12 @@ class AccountTests(Routing):
         self.assertNotEqual(first, second)
 
     def test_username_taken(self) -> None:
-        """Whether the name is taken is the shard's to say."""
         self.home("s1")
         self.shard.answer = lambda request: error("username_taken")
 
         self.assertEqual(self.refused("create_account", ACCOUNT).code, "username_taken")
 
     def test_homes_are_remembered(self) -> None:
-        """A name's home is asked for once."""
         self.home("s1")
         self.shard.answer = lambda request: ok(user="ann", session="s1.x")
         self.ask("create_account", ACCOUNT)
@@ -191,7 +178,6 @@ class AccountTests(Routing):
         self.assertEqual(self.directory.calls, ["assign"])
 
     def test_login(self) -> None:
-        """A login is answered by the user's shard."""
         self.home("s1")
         self.shard.answer = lambda request: ok(user="ann", session="s1.x")
 
@@ -201,8 +187,7 @@ class AccountTests(Routing):
         self.assertEqual(self.shard.asked_for[0]["args"], {**ACCOUNT, **HERE})
 
     def test_who_logs_in(self) -> None:
-        """The group hears from where, and with which session; of release 0.1.0, which
-        would refuse it, not from where."""
+        """The address is omitted for release 0.1.0, which would reject it."""
         self.home("s1")
         self.shard.answer = lambda request: ok(user="ann", session="s1.x")
         visitors = {
@@ -226,7 +211,6 @@ class AccountTests(Routing):
         self.assertEqual(older.shard.asked_for[-1]["args"], ACCOUNT)
 
     def test_login_of_the_operator(self) -> None:
-        """The operator's login is the inventory's to answer."""
         self.inventory.answer = lambda request: ok(user="operator", session="it.x")
 
         answer = self.ask("login", {**ACCOUNT, "username": "operator"})
@@ -235,7 +219,6 @@ class AccountTests(Routing):
         self.assertEqual(self.directory.asked_for, [])
 
     def test_login_of_nobody(self) -> None:
-        """A name that nobody has costs a verification, always at the same shard."""
         self.home(None)
         shards = [self.shard, self.balancing.s2.members[0]]
         for shard in shards:
@@ -247,7 +230,6 @@ class AccountTests(Routing):
         self.assertEqual(self.directory.calls, ["locate"] * 3)
 
     def test_registrations_are_limited(self) -> None:
-        """One address makes so many accounts a minute; loopback is spared."""
         self.home("s1")
         self.shard.answer = lambda request: ok(user="ann")
         abroad = Visitor("192.0.2.7")
@@ -262,14 +244,13 @@ class AccountTests(Routing):
         self.ask("create_account", ACCOUNT)
 
     def test_directory_down(self) -> None:
-        """Without the directory's leader an unknown name cannot log in."""
         self.directory.crash()
 
         self.assertEqual(self.refused("login", ACCOUNT).code, "unavailable")
 
 
 class CartTests(Routing):
-    """Carts: checked against the catalogue, decorated from it."""
+    """The router checks and prices carts with its catalogue cache."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -283,7 +264,6 @@ class CartTests(Routing):
         )
 
     def test_decorated(self) -> None:
-        """A cart has names, prices and the total of what has a price."""
         answer = self.ask("get_cart", session="s1.token")
 
         self.assertEqual(
@@ -300,7 +280,6 @@ class CartTests(Routing):
         )
 
     def test_stale(self) -> None:
-        """A cart read stale is marked."""
         self.shard.answer = lambda request: ok(**CART, stale=request["stale"])
 
         self.assertIs(
@@ -308,7 +287,6 @@ class CartTests(Routing):
         )
 
     def test_add_is_one_call(self) -> None:
-        """Adding a known item asks nobody but the shard."""
         self.add()
 
         self.assertEqual(self.shard.calls, ["add_to_cart"])
@@ -316,7 +294,6 @@ class CartTests(Routing):
         self.assertEqual(self.inventory.asked_for, [])
 
     def test_keys(self) -> None:
-        """The caller's key goes along; without one each write gets its own."""
         self.add(key="mine")
         self.add()
         self.add()
@@ -327,7 +304,6 @@ class CartTests(Routing):
         self.assertTrue(all(keys))
 
     def test_unchecked_item(self) -> None:
-        """One that the copy lacks is the shard's to check: its key may be known."""
         for call in ("add_to_cart", "set_quantity"):
             self.ask(call, {"item": "N", "quantity": 2}, session="s1.token", key="k")
             self.assertEqual(
@@ -338,13 +314,11 @@ class CartTests(Routing):
         self.assertEqual(self.inventory.asked_for, [])
 
     def test_inventory_outage(self) -> None:
-        """Known items are added, and carts decorated, while the inventory is down."""
         self.inventory.crash()
 
         self.assertEqual(self.add()["total"], 200)
 
     def test_remove_needs_no_catalogue(self) -> None:
-        """An item is taken out whether or not anyone knows it."""
         self.ask("remove_from_cart", {"item": "N"}, session="s1.token")
         self.ask("set_quantity", {"item": "N", "quantity": 0}, session="s1.token")
 
@@ -352,7 +326,6 @@ class CartTests(Routing):
         self.assertEqual(self.inventory.asked_for, [])
 
     def test_checkout_and_orders(self) -> None:
-        """Orders come from the shard as they are; a checkout has a key."""
         self.shard.answer = lambda request: ok(**ORDER)
 
         self.assertEqual(self.ask("checkout", session="s1.token"), ORDER)
@@ -365,14 +338,12 @@ class CartTests(Routing):
         self.assertEqual(keys[1:], [None, None])
 
     def test_refusals_pass_through(self) -> None:
-        """What the shard decided is the caller's answer, details and all."""
         for code in ("out_of_stock", "price_changed", "empty_cart", "conflict"):
             self.shard.answer = partial(answer_with, error(code, total=7))
             refused = self.refused("checkout", session="s1.token")
             self.assertEqual((refused.code, refused.details), (code, {"total": 7}))
 
     def test_cart_that_has_changed(self) -> None:
-        """Whoever ordered another cart is shown the one there is, names and all."""
         self.shard.answer = lambda request: error("cart_changed", cart=CART)
 
         cart = self.refused("checkout", session="s1.token").details["cart"]
@@ -384,7 +355,6 @@ class CartTests(Routing):
         return self.ask("get_cart", session="s1.token")
 
     def test_offers(self) -> None:
-        """A new argument is offered once the shard and all balancers take it."""
         self.shard.answer = lambda request: ok(**CART, checkout_takes=["version"])
         offered = []
         for version in (versions.FIRST, versions.NEWEST):
@@ -396,7 +366,6 @@ class CartTests(Routing):
         self.assertNotIn("checkout_takes", self.ask_for_cart())
 
     def test_shard_outage(self) -> None:
-        """One shard's outage is unavailable, within the time, and its own affair."""
         self.shard.crash()
         started = self.balancing.world.clock.seconds()
 
@@ -410,7 +379,6 @@ class CartTests(Routing):
     @given(st.sampled_from(sorted(CODES)))
     @examples(20)
     def test_only_known_codes(self, code: str) -> None:
-        """Whatever a shard says, the caller hears of nothing but what it may mean."""
         self.shard.answer = lambda request: error(code)
 
         heard = self.refused("checkout", session="s1.token").code
@@ -422,14 +390,12 @@ class InventoryTests(Routing):
     """Reading, watching and changing the inventory."""
 
     def test_read_is_the_leaders(self) -> None:
-        """The inventory is read from its leader, whatever the copy says."""
         self.balancing.stock()
         self.inventory.answer = lambda request: ok(revision=9, items=[])
 
         self.assertEqual(self.ask("get_inventory"), {"revision": 9, "items": []})
 
     def test_many_reads_at_once(self) -> None:
-        """However many look at the inventory at once, it is asked a few times."""
         self.balancing.stock()
         self.inventory.answer = lambda request: ok(revision=9, items=[])
         request = request_for("get_inventory")
@@ -442,7 +408,6 @@ class InventoryTests(Routing):
         self.assertLessEqual(self.inventory.calls.count("get_inventory"), 2)
 
     def test_stale_read_is_the_copys(self) -> None:
-        """A stale read is answered from the copy, and marked, in an outage too."""
         self.balancing.stock(revision=5)
         self.inventory.crash()
 
@@ -453,20 +418,17 @@ class InventoryTests(Routing):
         self.assertEqual(self.refused("get_inventory").code, "unavailable")
 
     def test_stale_read_without_a_copy(self) -> None:
-        """Without a copy a stale read is any member's."""
         self.inventory.answer = lambda request: ok(revision=1, items=[], stale=True)
 
         self.assertEqual(self.ask("get_inventory", stale=True)["revision"], 1)
 
     def changing(self, request: Any) -> Any:
-        """Answer as the inventory does."""
+        """Respond to a change or a read as the inventory would."""
         if request["call"] == "get_inventory":
             return ok(revision=6, items=ITEMS)
         return ok(revision=6, user="operator")
 
     def test_operator_calls(self) -> None:
-        """The operator's changes go to the inventory, each with a key; what it is then
-        is read there."""
         self.inventory.answer = self.changing
         for call in sorted(CATALOGUE_CALLS):
             answer = self.ask(call, ARGUMENTS.get(call), session="it.token")
@@ -477,7 +439,6 @@ class InventoryTests(Routing):
             self.assertEqual(read["call"], "get_inventory")
 
     def test_many_changes_at_once(self) -> None:
-        """However many changes are made at once, the inventory is read a few times."""
         self.inventory.answer = self.changing
         request = request_for("put_item", ARGUMENTS["put_item"], session="it.token")
         asking = [self.balancing.router.call(request, Visitor()) for _ in range(100)]
@@ -489,7 +450,7 @@ class InventoryTests(Routing):
         self.assertLess(self.inventory.calls.count("get_inventory"), 20)
 
     def test_change_that_cannot_be_shown(self) -> None:
-        """A change that was made is not refused because nothing can be read then."""
+        """The change was applied, so the error must not claim that nothing was done."""
 
         def unreadable(request: Any) -> Any:
             if request["call"] == "get_inventory":
@@ -504,7 +465,6 @@ class InventoryTests(Routing):
         )
 
     def test_watch(self) -> None:
-        """A watch is served from the copy."""
         self.balancing.stock()
 
         watching = self.ask("watch_inventory", plain=False)
@@ -512,11 +472,9 @@ class InventoryTests(Routing):
         self.assertIsInstance(watching, Watching)
 
     def test_watch_before_there_is_a_copy(self) -> None:
-        """Where nothing has been heard of the inventory a watch is unavailable."""
         self.assertEqual(self.refused("watch_inventory").code, "unavailable")
 
     def test_watch_from_ahead(self) -> None:
-        """A watcher that is ahead of the copy has it catch up first."""
         self.balancing.stock(revision=5)
         self.inventory.answer = lambda request: ok(revision=9, items=ITEMS[:1])
 

@@ -22,7 +22,7 @@ ADA = {"username": "ada", "password": "correct horse"}
 
 
 class ShardTestCase(SynchronousTestCase):
-    """A shop that is open."""
+    """Base class for tests against a shard and an inventory that have leaders."""
 
     def setUp(self) -> None:
         self.shop = Shop().open()
@@ -58,7 +58,6 @@ class AccountTests(ShardTestCase):
     """Accounts and sessions."""
 
     def test_create_log_in_and_out(self) -> None:
-        """An account's owner gets a session, and it ends when he says so."""
         made = self.ok("create_account", ADA)
         self.assertEqual(made, {"user": "ada", "shard": "s1"})
         login = self.ok("login", ADA)
@@ -78,7 +77,6 @@ class AccountTests(ShardTestCase):
         )
 
     def test_secrets_stay_out_of_the_log(self) -> None:
-        """The log holds no password and no token, in clear or in a fast hash."""
         session = self.login()
 
         log = b"\n".join(self.shop.shard.entries).decode()
@@ -88,12 +86,10 @@ class AccountTests(ShardTestCase):
         self.assertNotIn(session.partition(".")[2], log)
 
     def test_only_through_balancers(self) -> None:
-        """Strangers neither make accounts nor log in here."""
         for call in ("create_account", "login"):
             self.assertEqual(self.refused(call, ADA, caller=STRANGER).code, "forbidden")
 
     def test_taken(self) -> None:
-        """A name is given once, whatever password and key come with it."""
         self.ok("create_account", ADA, key="k")
 
         for key in (None, "other"):
@@ -101,7 +97,6 @@ class AccountTests(ShardTestCase):
             self.assertEqual(refused.code, "username_taken")
 
     def test_created_again(self) -> None:
-        """The same key and password find out that it was done; another password not."""
         made = self.ok("create_account", ADA, key="k")
 
         self.assertEqual(self.ok("create_account", ADA, key="k"), made)
@@ -111,7 +106,6 @@ class AccountTests(ShardTestCase):
         )
 
     def test_created_twice_at_once(self) -> None:
-        """Of two that find the name free, the log's first has it."""
         self.shop.shard.holds = True
         first = self.shop.send(LEADER, "create_account", ADA, key="k")
         again = self.shop.send(LEADER, "create_account", ADA, key="k")
@@ -124,7 +118,6 @@ class AccountTests(ShardTestCase):
         self.assertEqual(refused.code, "username_taken")
 
     def test_unknown_user_and_wrong_password_are_alike(self) -> None:
-        """Nobody learns from a login which names there are: same words, same work."""
         self.ok("create_account", ADA)
         self.shop.hasher.verified.clear()
 
@@ -139,7 +132,6 @@ class AccountTests(ShardTestCase):
         self.assertEqual(len(self.shop.hasher.verified), 2)
 
     def test_guessing_is_slowed_down(self) -> None:
-        """After five failures the right password waits too, known name or not."""
         self.ok("create_account", ADA)
         for username in ("ada", "nobody"):
             credentials = {"username": username, "password": "wrong password"}
@@ -154,8 +146,9 @@ class AccountTests(ShardTestCase):
         self.ok("login", ADA)
 
     def test_guessing_keeps_nobody_out(self) -> None:
-        """Wrong passwords delay those who come from the same address, and not a device
-        that shows a session which it had, ended or not; another account's is none."""
+        """The owner can log in from another address, or with an earlier session of the
+        same account.
+        """
         token, other = self.login(), self.login("bob")
         self.ok("logout", session=token)
         there, elsewhere = {"address": "192.0.2.1"}, {"address": "192.0.2.2"}
@@ -176,8 +169,6 @@ class AccountTests(ShardTestCase):
         self.ok("login", {**ADA, **there}, session=token)
 
     def test_guessing_by_a_known_key(self) -> None:
-        """Making an account again, with its key, tells whether a password is right: no
-        faster than a login does."""
         self.ok("create_account", ADA, key="k")
         wrong = {**ADA, "password": "wrong password"}
         codes = [self.refused("create_account", wrong, key="k").code for _ in range(6)]
@@ -185,7 +176,6 @@ class AccountTests(ShardTestCase):
         self.assertEqual(codes, ["conflict"] * 5 + ["rate_limited"])
 
     def test_sessions_of_other_groups(self) -> None:
-        """A token that is another group's, or nobody's, is no session here."""
         token = self.login()
         for session in (
             None,
@@ -199,7 +189,6 @@ class AccountTests(ShardTestCase):
             self.assertEqual(refused.code, "unauthenticated")
 
     def test_followers_send_on(self) -> None:
-        """A follower says where the leader is, for reads and writes alike."""
         session = self.login()
         for call in ("whoami", "get_cart", "logout"):
             refused = self.refused(call, session=session, to=FOLLOWER)
@@ -207,20 +196,16 @@ class AccountTests(ShardTestCase):
             self.assertEqual(refused.details, {"leader": "127.0.0.1:5005"})
 
     def test_other_groups_calls(self) -> None:
-        """What another kind of group answers is a bad request here."""
         for call in ("get_inventory", "locate", "nonsense"):
             self.assertEqual(self.refused(call).code, "bad_request")
 
 
 class CartTests(ShardTestCase):
-    """Carts."""
-
     def setUp(self) -> None:
         super().setUp()
         self.session = self.login()
 
     def test_a_cart(self) -> None:
-        """Adding accumulates, setting sets, removing removes; versions count."""
         added = {"item": "A", "quantity": 2}
         self.ok("add_to_cart", added, session=self.session)
         cart = self.ok("add_to_cart", added, session=self.session, caller=STRANGER)
@@ -241,7 +226,6 @@ class CartTests(ShardTestCase):
         self.assertEqual(self.ok("get_cart", session=self.session), cart)
 
     def test_once_per_key(self) -> None:
-        """A key's call has one effect, and is told from another's."""
         for _ in range(3):
             cart = self.ok(
                 "add_to_cart",
@@ -256,7 +240,6 @@ class CartTests(ShardTestCase):
         self.assertEqual(refused.code, "conflict")
 
     def test_no_quantity_mints_stock(self) -> None:
-        """A quantity that is not a positive integer reaches no log."""
         entries = len(self.shop.shard.entries)
         for quantity in (-1, 0, 1.5, True, "2", None, 10**12, 2**53):
             args = {"item": "A", "quantity": quantity}
@@ -266,8 +249,7 @@ class CartTests(ShardTestCase):
         self.assertEqual(len(self.shop.shard.entries), entries)
 
     def test_unchecked_items(self) -> None:
-        """The inventory is asked for them; what it has not is not found. Only balancers
-        may have that done."""
+        """Only balancers may set ``unchecked``."""
         for call in ("add_to_cart", "set_quantity"):
             unknown = {"item": "Z", "quantity": 1, "unchecked": True}
             known = {**unknown, "item": "A"}
@@ -280,7 +262,6 @@ class CartTests(ShardTestCase):
             self.assertEqual(refused.code, "bad_request")
 
     def test_unchecked_in_vain(self) -> None:
-        """What the inventory cannot be asked for is not added, and not remembered."""
         args = {"item": "A", "quantity": 1, "unchecked": True}
         self.shop.inventory_down = True
         refused = self.refused("add_to_cart", args, session=self.session, key="k")
@@ -292,7 +273,6 @@ class CartTests(ShardTestCase):
         self.assertEqual(cart["items"], [{"item": "A", "quantity": 1}])
 
     def test_unchecked_again(self) -> None:
-        """A key that is remembered needs no inventory, and a session still counts."""
         args = {"item": "A", "quantity": 1}
         unknown = {"item": "Z", "quantity": 1, "unchecked": True}
         cart = self.ok("add_to_cart", args, session=self.session, key="1")
@@ -317,7 +297,6 @@ class CartTests(ShardTestCase):
         self.assertEqual(refused.code, "unauthenticated")
 
     def test_stale(self) -> None:
-        """A follower shows a cart to who does not mind, and says that it may be old."""
         self.ok("add_to_cart", {"item": "A", "quantity": 2}, session=self.session)
 
         cart = self.ok("get_cart", session=self.session, stale=True, to=FOLLOWER)
@@ -328,7 +307,6 @@ class CartTests(ShardTestCase):
         self.assertEqual(who, {"user": "ada", "shard": "s1", "stale": True})
 
     def test_without_an_answer(self) -> None:
-        """A write that is not applied in time is a timeout, and may be done later."""
         self.shop.shard.holds = True
         sent = self.shop.send(LEADER, "logout", session=self.session)
 
@@ -344,7 +322,7 @@ class CartTests(ShardTestCase):
 
 
 class CheckoutTests(ShardTestCase):
-    """Checkouts, as their callers see them."""
+    """Checkouts, as seen through the shard's calls."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -359,7 +337,6 @@ class CheckoutTests(ShardTestCase):
         return self.shop.send(LEADER, "checkout", args, session=self.session, key=key)
 
     def test_an_order(self) -> None:
-        """A checkout answers with its order, which stays to be looked at."""
         order = self.successResultOf(self.check_out(expected_total=200))
 
         self.assertEqual(order["status"], "placed")
@@ -375,7 +352,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(shown, order)
 
     def test_others_orders(self) -> None:
-        """Another user's order is not found."""
         order = self.successResultOf(self.check_out())
         session = self.login("eve")
 
@@ -385,7 +361,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.ok("list_orders", session=session)["orders"], [])
 
     def test_refusals(self) -> None:
-        """What stands against it is said in detail, and the cart is as it was."""
         self.restock("A", 1)
         refused = self.failureResultOf(self.check_out(), Refused).value
         self.assertEqual(refused.code, "out_of_stock")
@@ -404,7 +379,6 @@ class CheckoutTests(ShardTestCase):
         self.assertIsNone(cart["pending"])
 
     def test_remembered(self) -> None:
-        """A key's order or refusal is answered whatever is the case by now."""
         self.restock("A", 1)
         first = self.failureResultOf(self.check_out(key="1"), Refused).value
         self.restock("A", 100)
@@ -419,7 +393,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.failureResultOf(other, Refused).value.code, "conflict")
 
     def test_empty(self) -> None:
-        """An empty cart is no order."""
         self.successResultOf(self.check_out())
 
         refused = self.failureResultOf(self.check_out(key="next"), Refused).value
@@ -427,7 +400,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(refused.code, "empty_cart")
 
     def test_another_window(self) -> None:
-        """Who names the cart that they see orders that one, or nothing."""
         seen = self.ok("get_cart", session=self.session)["version"]
         self.fill(self.session, "B", 1)
 
@@ -441,7 +413,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.successResultOf(ordered)["cart_version"], now["version"])
 
     def test_before_an_upgrade(self) -> None:
-        """A group of the first release's version offers nothing that it cannot do."""
         self.shop.shard.version = versions.FIRST
 
         cart = self.ok("get_cart", session=self.session)
@@ -452,7 +423,6 @@ class CheckoutTests(ShardTestCase):
         self.assertNotIn("cart_version", self.successResultOf(self.check_out()))
 
     def test_inventory_outage(self) -> None:
-        """Without an inventory no checkout begins, and the cart stays free."""
         self.shop.inventory_down = True
 
         refused = self.failureResultOf(self.check_out(), Refused).value
@@ -463,8 +433,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.successResultOf(self.check_out())["total"], 300)
 
     def test_inventory_heard(self) -> None:
-        """Where the inventory has just decided an order, the next begins at once; later
-        it is asked first."""
         self.successResultOf(self.check_out(key="1"))
         self.fill(self.session)
         self.shop.inventory_calls.clear()
@@ -478,7 +446,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.shop.inventory_calls, ["find_item", "take"])
 
     def test_undecided(self) -> None:
-        """A checkout whose take is lost is a timeout; its key finds out, and joins."""
         self.shop.takes_lost = True
         sent = self.check_out()
         self.shop.clock.advance(REQUEST_TIMEOUT)
@@ -503,8 +470,7 @@ class CheckoutTests(ShardTestCase):
         )
 
     def test_number_of_another_order(self) -> None:
-        """Where the inventory has decided another order of this number, as for a shard
-        that was put back to an old copy, that one order waits; all others go on."""
+        """Ids can collide if a shard was reset to an old copy of its files."""
         take = {
             "group_id": self.shop.shard.query(group_id),
             "lines": [{"item": "C", "quantity": 1}],
@@ -525,7 +491,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.ok("checkout", session=other)["status"], "placed")
 
     def test_writes_wait_for_a_frozen_cart(self) -> None:
-        """While a checkout is undecided writes wait, then go on by themselves."""
         self.shop.takes_lost = True
         self.check_out().addErrback(lambda failure: failure.trap(Refused))
         adding = self.shop.send(
@@ -548,7 +513,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.ok("get_cart", session=self.session)["items"], [])
 
     def test_a_waiting_write_is_done(self) -> None:
-        """A write that met a frozen cart is done once the checkout is over."""
         self.restock("A", 0)
         self.shop.takes_lost = True
         checkout = self.check_out()
@@ -570,7 +534,9 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual([line["item"] for line in items], ["A", "B"])
 
     def test_a_deposed_leader(self) -> None:
-        """Who waits at a deposed leader is told what is known: unknown, or not done."""
+        """The checkout's outcome is unknown, but the waiting write was certainly not
+        applied.
+        """
         self.shop.takes_lost = True
         checkout = self.check_out()
         adding = self.shop.send(
@@ -588,7 +554,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(order["status"], "placed")
 
     def test_begun_without_an_answer(self) -> None:
-        """A checkout whose begin was answered too late is finished all the same."""
         self.shop.shard.answers_lost = 1
         sent = self.check_out()
 
@@ -598,8 +563,6 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(self.successResultOf(self.check_out())["status"], "placed")
 
     def test_finished_elsewhere_and_unreadable(self) -> None:
-        """A checkout that another leader has finished, where it cannot be read how, is
-        a timeout: it was begun."""
         for hindrance in ("no majority", "logged out"):
             with self.subTest(hindrance):
                 joined = self._finished_elsewhere(hindrance)
@@ -608,7 +571,9 @@ class CheckoutTests(ShardTestCase):
                 )
 
     def _finished_elsewhere(self, hindrance: str) -> Deferred[Any]:
-        """Join a checkout that another leader finishes meanwhile, and forgets."""
+        """Retry a checkout that another leader then finishes, and the inventory
+        forgets.
+        """
         session, leader = self.login(hindrance[:2]), self.shop.shard.members[LEADER]
         self.fill(session, "A", 1)
         self.shop.takes_lost = True
@@ -634,7 +599,6 @@ class CheckoutTests(ShardTestCase):
         return joined
 
     def test_the_last_item(self) -> None:
-        """Fifty race for the last item: one order, forty-nine refusals, carts kept."""
         self.restock("C", 1)
         sessions = [self.login(f"user{number}") for number in range(50)]
         for session in sessions:
@@ -669,7 +633,6 @@ class CheckoutTests(ShardTestCase):
         return self.ok("get_inventory", to="it0")["items"]
 
     def test_stopped(self) -> None:
-        """A replica that stops leaves nothing behind."""
         self.shop.takes_lost = True
         checkout = self.check_out()
 

@@ -1,4 +1,4 @@
-"""One read for all who ask at once."""
+"""Tests of the read that concurrent callers share."""
 
 from __future__ import annotations
 
@@ -13,8 +13,6 @@ from cartnet.shop.api.shared_read import SharedRead
 
 
 class SharedReadTests(SynchronousTestCase):
-    """Whoever asks gets an answer of its own time, whoever else asks."""
-
     @override
     def setUp(self) -> None:
         self.clock = Clock()
@@ -36,7 +34,6 @@ class SharedReadTests(SynchronousTestCase):
         self.reads[-1][1].errback(Refused(code, "no leader"))
 
     def test_many_share_the_next_read(self) -> None:
-        """Who asks while a read is under way gets no answer older than the question."""
         first = self.ask()
         others = [self.ask() for _ in range(50)]
         self.answer(b"1")
@@ -51,14 +48,12 @@ class SharedReadTests(SynchronousTestCase):
         self.assertEqual(len(self.reads), 2)
 
     def test_nothing_is_kept(self) -> None:
-        """Who asks when nothing is under way has a read of its own."""
         for text in (b"1", b"2"):
             asking = self.ask()
             self.answer(text)
             self.assertEqual(bytes(self.successResultOf(asking)), text)
 
     def test_refusal_is_everybodys(self) -> None:
-        """A read that is refused before its deadline is refused to all who share it."""
         self.ask()
         sharing = [self.ask(), self.ask(4.0)]
         self.answer(b"1")
@@ -72,7 +67,6 @@ class SharedReadTests(SynchronousTestCase):
         self.assertEqual(bytes(self.successResultOf(asking)), b"2")
 
     def test_each_has_its_own_deadline(self) -> None:
-        """Where the oldest gives up, those with time left have it tried again."""
         first = self.ask(3.0)
         early, late = self.ask(3.1), self.ask(5.0)
         self.answer(b"1")

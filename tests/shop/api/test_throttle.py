@@ -15,8 +15,6 @@ from cartnet.shop.api.throttle import Attempt, LoginFailures, RateLimit
 
 
 class RateLimitTests(SynchronousTestCase):
-    """Registrations an address, and whatever else comes in windows."""
-
     def setUp(self) -> None:
         self.clock = Clock()
         self.limit = RateLimit(self.clock, count_max=3, seconds=60.0, keys_max=2)
@@ -27,7 +25,6 @@ class RateLimitTests(SynchronousTestCase):
         return refused
 
     def test_no_window_admits_more(self) -> None:
-        """Whatever the phase, no sixty seconds admit a fourth."""
         for _ in range(3):
             self.limit.admit("a")
             self.clock.advance(15)
@@ -38,7 +35,6 @@ class RateLimitTests(SynchronousTestCase):
         self.assertEqual(self._refused("a").details, {"retry_after": 15})
 
     def test_retry_after_is_enough(self) -> None:
-        """Who waits as long as the refusal says is admitted."""
         for _ in range(3):
             self.limit.admit("a")
             self.clock.advance(0.3)
@@ -48,7 +44,6 @@ class RateLimitTests(SynchronousTestCase):
         self.limit.admit("a")
 
     def test_keys_are_apart(self) -> None:
-        """One address's registrations do not cost another's."""
         for _ in range(3):
             self.limit.admit("a")
 
@@ -57,7 +52,6 @@ class RateLimitTests(SynchronousTestCase):
         self._refused("a")
 
     def test_refusals_do_not_count(self) -> None:
-        """Trying while refused does not put off when one is admitted."""
         for _ in range(3):
             self.limit.admit("a")
         for _ in range(59):
@@ -69,7 +63,6 @@ class RateLimitTests(SynchronousTestCase):
         self.limit.admit("a")
 
     def test_memory_is_bounded(self) -> None:
-        """Beyond so many keys the one that came least lately is forgotten."""
         for key in "abc":
             for _ in range(3):
                 self.limit.admit(key)
@@ -82,8 +75,6 @@ ADA = Attempt("ada", "192.0.2.1", None)
 
 
 class LoginFailuresTests(SynchronousTestCase):
-    """Guessing gets slow; nobody is locked out for good."""
-
     def setUp(self) -> None:
         self.clock = Clock()
         self.failures = LoginFailures(self.clock)
@@ -93,7 +84,7 @@ class LoginFailuresTests(SynchronousTestCase):
             self.failures.failed(attempt)
 
     def _wait(self, attempt: Attempt = ADA) -> float:
-        """How long the next attempt is delayed."""
+        """Return the delay before the next attempt, in seconds."""
         try:
             self.failures.check(attempt)
         except Refused as refused:
@@ -102,7 +93,6 @@ class LoginFailuresTests(SynchronousTestCase):
         return 0.0
 
     def test_a_few_failures_are_free(self) -> None:
-        """Four wrong passwords delay nothing, the fifth delays what follows it."""
         self._fail(LOGIN_FAILURES_FREE - 1)
         self.assertEqual(self._wait(), 0)
 
@@ -111,7 +101,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertEqual(self._wait(), 1)
 
     def test_delays_grow_to_a_bound(self) -> None:
-        """Each failure doubles the delay, up to a minute however many there were."""
         self._fail(LOGIN_FAILURES_FREE)
         waits = []
         for _ in range(100):
@@ -124,7 +113,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertEqual(set(waits[7:]), {LOGIN_DELAY_SECONDS_MAX})
 
     def test_success_forgets(self) -> None:
-        """The owner's login ends the delays."""
         self._fail(LOGIN_FAILURES_FREE + 3)
 
         self.failures.succeeded(ADA)
@@ -134,7 +122,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertEqual(self._wait(), 0)
 
     def test_time_forgets(self) -> None:
-        """After a quarter of an hour the free failures are back."""
         self._fail(LOGIN_FAILURES_FREE + 3)
 
         self.clock.advance(LOGIN_FAILURES_SECONDS_MAX)
@@ -143,8 +130,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertEqual(self._wait(), 0)
 
     def test_others_are_not_delayed(self) -> None:
-        """One who guesses ada's password for hours keeps neither her out, from another
-        address, nor others from the same one."""
         for _ in range(300):
             self.clock.advance(self._wait())
             self._fail(1)
@@ -153,7 +138,6 @@ class LoginFailuresTests(SynchronousTestCase):
             self.assertEqual(self._wait(Attempt("bob", ADA.address, None)), 0)
 
     def test_guessing_at_many_accounts(self) -> None:
-        """One address tries a few names a minute, whether or not there are such."""
         tried = 0
         for number in range(600):
             attempt = Attempt(f"user{number}", ADA.address, None)
@@ -165,7 +149,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertLessEqual(tried, 10 * LOGIN_FAILURES_PER_MINUTE_MAX)
 
     def test_guessing_from_many_addresses(self) -> None:
-        """One name is tried a few times a minute, from however many addresses."""
         tried = 0
         for number in range(600):
             attempt = Attempt("ada", f"198.51.100.{number}", None)
@@ -177,8 +160,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertLessEqual(tried, 10 * LOGIN_FAILURES_PER_MINUTE_MAX)
 
     def test_device_that_has_logged_in_before(self) -> None:
-        """It gets in whatever others do, though they have its address; and guesses as
-        slowly itself."""
         device = Attempt("ada", ADA.address, "5e55")
         self._fail(LOGIN_FAILURES_FREE + 10)
         for number in range(2 * LOGIN_FAILURES_PER_MINUTE_MAX):
@@ -192,7 +173,6 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertEqual(self._wait(device), 1)
 
     def test_memory_is_bounded(self) -> None:
-        """Inventing names forgets the oldest, and takes no more memory."""
         self._fail(LOGIN_FAILURES_FREE)
 
         for number in range(LOGIN_FAILURES_REMEMBERED_MAX):

@@ -23,7 +23,7 @@ from tests.shop.api.test_shard_handlers import ADA, FOLLOWER, LEADER, ShardTestC
 
 
 class Watcher:
-    """Who watches a cart."""
+    """A sink that records the events of a cart watch."""
 
     def __init__(self) -> None:
         self.writable = True
@@ -43,7 +43,7 @@ class Watcher:
 
     @property
     def carts(self) -> list[tuple[int, dict[str, int], str | None]]:
-        """Version, quantities and order of each event that is a cart."""
+        """The version, quantities and pending order of each cart event."""
         return [
             (
                 event["version"],
@@ -56,8 +56,6 @@ class Watcher:
 
 
 class CartFeedTests(ShardTestCase):
-    """A user's cart, as it changes."""
-
     def setUp(self) -> None:
         super().setUp()
         self.session = self.login()
@@ -83,7 +81,6 @@ class CartFeedTests(ShardTestCase):
         return self.shop.shard.members[replica].reads
 
     def test_any_replica(self) -> None:
-        """The cart comes at once and after each change, whichever replica is asked."""
         self.add("A", 2)
         for replica in (LEADER, FOLLOWER):
             watcher, _ = self.watch(replica)
@@ -101,7 +98,6 @@ class CartFeedTests(ShardTestCase):
             )
 
     def test_never_used(self) -> None:
-        """A cart that nobody wrote to is empty, of version 0."""
         watcher, _ = self.watch()
 
         empty = {"version": 0, "items": [], "pending": None}
@@ -110,7 +106,6 @@ class CartFeedTests(ShardTestCase):
         )
 
     def test_checkout(self) -> None:
-        """A watcher sees the cart frozen by an order, and emptied by it."""
         self.add("A")
         self.shop.inventory.holds = True
         watcher, _ = self.watch()
@@ -126,7 +121,7 @@ class CartFeedTests(ShardTestCase):
         )
 
     def test_while_the_inventory_is_out(self) -> None:
-        """Carts go on being shown while the inventory is out (L5)."""
+        """The cart feed does not depend on the inventory (L5)."""
         watcher, _ = self.watch()
         self.shop.inventory.elect(None)
         self.shop.inventory_down = True
@@ -136,7 +131,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.carts[-1], (1, {"A": 1}, None))
 
     def test_without_a_leader(self) -> None:
-        """A replica that knows the session goes on, and says that it is alone."""
         self.shop.shard.elect(None)
 
         watcher, _ = self.watch(FOLLOWER)
@@ -146,7 +140,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.events[1:], [{"stale": True}])
 
     def test_only_ones_own(self) -> None:
-        """Nobody is sent another user's cart, nor is told that it changes."""
         ada, _ = self.watch()
         bob, _ = self.watch(session=self.login("bob"))
         self.settle()
@@ -156,7 +149,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual([len(ada.raw), len(bob.raw)], [2, 1])
 
     def test_sessions_of_a_user(self) -> None:
-        """All of a user's sessions see the same, from one encoding."""
         second = self.ok("login", ADA)["session"]
         watchers = [self.watch(session=each)[0] for each in (self.session, second)]
         self.settle()
@@ -168,7 +160,6 @@ class CartFeedTests(ShardTestCase):
         self.assertIs(watchers[0].raw[-1], watchers[1].raw[-1])
 
     def test_keepalive(self) -> None:
-        """A quiet cart's watcher is told every few seconds that it is not forgotten."""
         watcher, _ = self.watch()
 
         self.shop.clock.advance(WATCH_KEEPALIVE_SECONDS)
@@ -177,7 +168,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.events[1:], [{}, {}])
 
     def test_upgrade(self) -> None:
-        """A cart that nobody changes says, too, what checkout takes from now on."""
         self.shop.shard.version = versions.FIRST
         watcher, _ = self.watch()
         self.settle()
@@ -191,7 +181,6 @@ class CartFeedTests(ShardTestCase):
         )
 
     def test_slow_watcher(self) -> None:
-        """Who does not keep up gets the latest cart alone, once that has changed."""
         watcher, subscription = self.watch()
         watcher.writable = False
         for _ in range(5):
@@ -206,7 +195,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.carts[1:], [(5, {"A": 5}, None)])
 
     def test_logged_out(self) -> None:
-        """The watches of a session end with it, at every replica; others go on."""
         second = self.ok("login", ADA)["session"]
         stays, _ = self.watch(session=second)
         gone = [self.watch(replica)[0] for replica in (LEADER, FOLLOWER)]
@@ -221,7 +209,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual((stays.ended, stays.carts[-1][0]), ([], 1))
 
     def test_expired(self) -> None:
-        """A session's last second ends its watches although nothing is applied."""
         watcher, _ = self.watch()
         self.settle()
 
@@ -231,7 +218,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.ended, ["unauthenticated"])
 
     def test_unknown_session(self) -> None:
-        """Only the leader knows that a session is none; no other group's is any."""
         for session in (None, "s1.made-up", "s2.another"):
             refused = self.refused("watch_cart", session=session)
             self.assertEqual(refused.code, "unauthenticated")
@@ -239,7 +225,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(refused.code, "unavailable")
 
     def test_opened_just_now(self) -> None:
-        """A replica that has not heard of a session yet sends elsewhere, no more."""
         self.shop.shard.members[FOLLOWER].lagging = True
         session = self.ok("login", ADA)["session"]
         refused = self.refused("watch_cart", to=FOLLOWER, session=session)
@@ -250,12 +235,10 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(self.watch(FOLLOWER, session)[0].carts, [(0, {}, None)])
 
     def test_only_through_the_console(self) -> None:
-        """Strangers do not watch carts here."""
         refused = self.refused("watch_cart", session=self.session, caller=STRANGER)
         self.assertEqual(refused.code, "forbidden")
 
     def test_cancel(self) -> None:
-        """Nothing follows on a cancel."""
         watcher, subscription = self.watch()
 
         subscription.cancel()
@@ -265,7 +248,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(len(watcher.raw), 1)
 
     def test_unreadable(self) -> None:
-        """A read that fails is made again, not at once."""
         watcher, _ = self.watch()
         self.settle()
         log = self.shop.shard.members[LEADER]
@@ -279,7 +261,6 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.carts[-1], (1, {"A": 1}, None))
 
     def test_bursts_are_merged(self) -> None:
-        """However much is applied, a feed looks fifty times a second at most."""
         watcher, _ = self.watch()
         self.settle()
         before = self.reads()
@@ -295,7 +276,6 @@ class CartFeedTests(ShardTestCase):
     @examples(25)
     @given(seed=st.integers(0, 2**32))
     def test_any_history(self, seed: int) -> None:
-        """Whatever happens, everyone ends up with the cart, and never goes back."""
         random = Random(seed)
         shop = Shop().open()
         self.shop, former = shop, self.shop

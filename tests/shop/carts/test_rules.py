@@ -1,4 +1,4 @@
-"""Carts."""
+"""Tests of carts in the state machine."""
 
 from __future__ import annotations
 
@@ -28,8 +28,6 @@ def cart_of(group: Group, username: str) -> Cart:
 
 
 class CartTests(SynchronousTestCase):
-    """What a user has in the cart."""
-
     def setUp(self) -> None:
         self.group = shard()
         self.session = self.group.log_in("ada")
@@ -38,11 +36,9 @@ class CartTests(SynchronousTestCase):
         return self.group.do(AddToCart(self.session, None, item, quantity))
 
     def test_never_used(self) -> None:
-        """A cart that nobody wrote to is empty."""
         self.assertEqual(cart_of(self.group, "ada"), Cart(0, (), None))
 
     def test_accumulates_in_the_order_added(self) -> None:
-        """Adding what is there adds up; lines keep their places until they go."""
         self.add("B", 1)
         self.add("A", 2)
         answer = self.add("B", 3)
@@ -57,7 +53,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(answer, Cart(5, (CartLine("A", 2), CartLine("B", 1)), None))
 
     def test_set_quantity(self) -> None:
-        """A quantity is set, made where it was none, and 0 takes the line out."""
         made = self.group.do(SetQuantity(self.session, None, "A", 5))
         lowered = self.group.do(SetQuantity(self.session, None, "A", 2))
         gone = self.group.do(SetQuantity(self.session, None, "A", 0))
@@ -69,7 +64,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(still_gone, gone)
 
     def test_quantity_bound(self) -> None:
-        """A line cannot add up past the bound, and stays as it was."""
         self.add("A", QUANTITY_MAX - 1)
         self.add("A", 1)
 
@@ -81,7 +75,6 @@ class CartTests(SynchronousTestCase):
         )
 
     def test_merged(self) -> None:
-        """All of another cart comes along, in one change, or nothing of it."""
         self.add("A", 1)
 
         def merge(*items: tuple[str, int], unknown: tuple[str, ...] = ()) -> object:
@@ -98,7 +91,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(cart_of(self.group, "ada"), whole)
 
     def test_lines_bound(self) -> None:
-        """A full cart takes no other item, but more of those it has."""
         for number in range(CART_LINES_MAX):
             self.add(f"item-{number}", 1)
 
@@ -109,7 +101,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(len(cart_of(self.group, "ada").items), CART_LINES_MAX)
 
     def test_unknown_item(self) -> None:
-        """What no catalogue has cannot be put in, but can be taken out."""
         self.add("A", 1)
         unknown = AddToCart(self.session, None, "A", 1, unknown_item=True)
         raised = SetQuantity(self.session, None, "A", 9, unknown_item=True)
@@ -120,7 +111,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(self.group.do(removed), Cart(2, (), None))
 
     def test_frozen(self) -> None:
-        """While a checkout is undecided the cart is read as it was, and not written."""
         self.add("A", 1)
         before = cart_of(self.group, "ada")
 
@@ -142,7 +132,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(cart_of(self.group, "ada"), frozen)
 
     def test_unknown_session(self) -> None:
-        """Without a session nothing is looked at or done."""
         answer = self.group.do(AddToCart("another", None, "A", 1))
 
         self.assertEqual(answer, UNAUTHENTICATED)
@@ -150,7 +139,6 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(answer.refused().code, "unauthenticated")
 
     def test_carts_are_apart(self) -> None:
-        """One user's cart is no other's."""
         other = self.group.log_in("bob")
         self.add("A", 1)
 
@@ -161,7 +149,7 @@ class CartTests(SynchronousTestCase):
 
 
 class StatesTests(SynchronousTestCase):
-    """Whose cart a session's is, and in which state."""
+    """Looking up the cart state of several sessions at once."""
 
     def setUp(self) -> None:
         self.group = shard()
@@ -179,7 +167,6 @@ class StatesTests(SynchronousTestCase):
         return self.group.read(both_ways)
 
     def test_states(self) -> None:
-        """Every session that stands has one: that of its user's cart."""
         ada, bob = self.group.log_in("ada"), self.group.log_in("bob")
         self.group.do(AddToCart(ada, None, "A", 2))
         self.assertEqual(
@@ -194,14 +181,12 @@ class StatesTests(SynchronousTestCase):
         self.assertIsNotNone(pending)
 
     def test_many(self) -> None:
-        """However many sessions there are, all are looked at."""
         ada = self.group.log_in("ada")
         made_up = [f"made-up-{at}" for at in range(1_200)]
 
         self.assertEqual(list(self.states(*made_up, ada)), [ada])
 
     def test_ended(self) -> None:
-        """A session that is over by the clock has none."""
         ada = self.group.log_in("ada")
         self.group.time += SESSION_SECONDS_MAX
 

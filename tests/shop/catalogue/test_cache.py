@@ -21,7 +21,7 @@ def item(name: str, stock: int = 1) -> dict[str, Any]:
 
 
 class Watcher:
-    """A sink, and the table that its client keeps."""
+    """A sink that applies events to its own copy of the catalogue, like a client."""
 
     def __init__(self) -> None:
         self.writable = True
@@ -43,7 +43,7 @@ class Watcher:
 
 
 class Copying(SynchronousTestCase):
-    """A catalogue, and a scripted inventory whose feed it follows."""
+    """Base class for tests of a cache that follows a scripted inventory."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup("it", "inventory", size=2)
@@ -76,16 +76,12 @@ class Copying(SynchronousTestCase):
 
 
 class CatalogueTests(Copying):
-    """The copy follows the feed."""
-
     def test_before_the_first_event(self) -> None:
-        """Nothing is known at first, and nothing vouches for it."""
         self.assertFalse(self.catalogue.ready)
         self.assertTrue(self.catalogue.stale)
         self.assertFalse(self.catalogue.known("A"))
 
     def test_follows(self) -> None:
-        """After each event the copy equals the inventory at that revision."""
         self.push(4, [item("B"), item("A")], full=True)
         self.assertEqual(self.stock(), {"A": 1, "B": 1})
         self.push(6, [item("A", 7)], ["B"])
@@ -96,7 +92,6 @@ class CatalogueTests(Copying):
         self.assertFalse(self.catalogue.stale)
 
     def test_listeners(self) -> None:
-        """Listeners hear of changes alone, until they leave."""
         heard: list[int] = []
         leave = self.catalogue.listen(lambda: heard.append(self.catalogue.revision))
         self.push(4, full=True)
@@ -108,7 +103,6 @@ class CatalogueTests(Copying):
         self.assertEqual(heard, [4, 5])
 
     def test_hidden(self) -> None:
-        """What is hidden is gone for everybody but the staff, and comes back."""
         self.push(4, [item("A"), item("B")], full=True)
         self.push(5, [{**item("B"), "hidden": True}])
         hidden = self.catalogue.changes(4, hidden=False)
@@ -120,7 +114,6 @@ class CatalogueTests(Copying):
         self.assertEqual([each.id for each in self.catalogue.changes(5).items], ["B"])
 
     def test_outlives_its_source(self) -> None:
-        """When the inventory is gone the copy stays, marked as stale."""
         self.push(4, [item("A")], full=True)
         for member in self.group.members:
             member.crash()
@@ -130,7 +123,6 @@ class CatalogueTests(Copying):
         self.assertTrue(self.catalogue.stale)
 
     def test_source_without_a_leader(self) -> None:
-        """A source that hears no leader says so, and is left for another one."""
         self.push(4, [item("A")], full=True)
         first = next(one for one in self.group.members if one.asked_for)
         self.push(4, stale=True)
@@ -143,7 +135,6 @@ class CatalogueTests(Copying):
         self.assertEqual(other.calls, ["watch_inventory"])
 
     def test_reading_moves_it_on(self) -> None:
-        """A newer reading of the inventory is taken over, an older one is not."""
         self.push(4, [item("A")], full=True)
         self.catalogue.advance(Inventory(3, ()))
         self.assertTrue(self.catalogue.known("A"))
@@ -154,7 +145,6 @@ class CatalogueTests(Copying):
         self.assertEqual(self.catalogue.revision, 9)
 
     def test_founded_anew(self) -> None:
-        """An inventory that begins again from nothing is believed."""
         self.push(40, [item("A")], full=True)
         source = next(one for one in self.group.members if one.asked_for)
         source.asked_for.clear()
@@ -167,7 +157,6 @@ class CatalogueTests(Copying):
         self.assertTrue(self.catalogue.changes(40).full)
 
     def test_more_than_a_line_holds(self) -> None:
-        """Where more has come and gone than a catalogue holds, all is told anew."""
         self.push(5, [item("A")], full=True)
         gone = [f"i{at}" for at in range(CATALOGUE_ITEMS_MAX)]
         self.push(6, removed=gone)
@@ -181,7 +170,7 @@ class CatalogueTests(Copying):
 
 
 class FeedTests(Copying):
-    """``watch_inventory`` out of the copy."""
+    """``watch_inventory``, served from the cache."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -193,7 +182,6 @@ class FeedTests(Copying):
         self.addCleanup(self.feed.stop)
 
     def test_everything_first(self) -> None:
-        """A watcher without a revision gets everything, then each change."""
         self.feed.subscribe(self.watcher, None)
         self.assertTrue(self.watcher.events[0]["full"])
         self.push(5, [item("A", 8)], ["B"])
@@ -202,7 +190,6 @@ class FeedTests(Copying):
         self.assertEqual(self.watcher.table, {"A": 8})
 
     def test_resumed(self) -> None:
-        """A watcher with a known revision gets what it lacks."""
         self.push(5, [item("A", 8)])
         self.push(6, [], ["B"])
         self.feed.subscribe(self.watcher, 5)
@@ -213,14 +200,12 @@ class FeedTests(Copying):
         )
 
     def test_unknown_revisions(self) -> None:
-        """A revision from before the copy, or ahead of it, gets everything."""
         for revision in (0, 3, 5, 1000, -1):
             watcher = Watcher()
             self.feed.subscribe(watcher, revision)
             self.assertTrue(watcher.events[0]["full"], revision)
 
     def test_up_to_date(self) -> None:
-        """A watcher that lacks nothing hears that soon, and no change."""
         self.feed.subscribe(self.watcher, 4)
         self.clock.run_for(1)
 
@@ -230,7 +215,6 @@ class FeedTests(Copying):
         )
 
     def test_keeps_alive(self) -> None:
-        """No watcher waits five seconds for an event, and none is told too often."""
         self.feed.subscribe(self.watcher, None)
         heard: list[float] = [self.clock.seconds()]
         for _ in range(300):
@@ -243,7 +227,6 @@ class FeedTests(Copying):
         self.assertGreater(min(gaps), WATCH_KEEPALIVE_SECONDS / 2)
 
     def test_stale_is_told(self) -> None:
-        """While nothing vouches for the copy the empty events say so."""
         self.feed.subscribe(self.watcher, None)
         self.push(4, stale=True)
         self.clock.run_for(5)
@@ -251,7 +234,6 @@ class FeedTests(Copying):
         self.assertIs(self.watcher.events[-1]["stale"], True)
 
     def test_slow_watcher(self) -> None:
-        """A watcher that cannot keep up gets the changes merged, and misses none."""
         watching = self.feed.subscribe(self.watcher, None)
         self.watcher.writable = False
         for revision in range(5, 20):
@@ -265,7 +247,6 @@ class FeedTests(Copying):
         self.assertEqual(self.watcher.table, {"A": 19})
 
     def test_cancelled(self) -> None:
-        """Nothing is sent after the end, and no timer is left for nobody."""
         watching = self.feed.subscribe(self.watcher, None)
         watching.cancel()
         self.push(5, [item("A", 8)])
@@ -275,8 +256,6 @@ class FeedTests(Copying):
 
 
 class EqualityTests(SynchronousTestCase):
-    """Whatever happens, a watcher's table is the inventory's."""
-
     @given(
         st.lists(
             st.one_of(
@@ -292,7 +271,6 @@ class EqualityTests(SynchronousTestCase):
     )
     @examples(100)
     def test_tables_are_equal(self, steps: list[tuple[str, Any]]) -> None:
-        """Slow, resumed or steady: once awake, each table equals the copy."""
         group = ScriptedGroup("it", "inventory", size=1)
         client = group.client()
         catalogue = Catalogue(client)

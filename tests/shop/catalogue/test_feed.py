@@ -31,7 +31,7 @@ REQUEST_TIMEOUT = 3.0
 
 
 class Watcher:
-    """A client's table: it takes events as ``docs/protocol.md`` says."""
+    """A sink that applies events to its own copy, as ``docs/protocol.md`` specifies."""
 
     def __init__(self) -> None:
         self.writable = True
@@ -70,7 +70,7 @@ class _Calls:
 
 
 class Sources:
-    """An inventory of three members, each with a feed."""
+    """An inventory of three replicas, each with a feed."""
 
     def __init__(self) -> None:
         self.clock = Clock()
@@ -111,8 +111,6 @@ class Sources:
 
 
 class FeedTests(SynchronousTestCase):
-    """Watchers of the inventory."""
-
     def setUp(self) -> None:
         self.sources = Sources()
         self.clock = self.sources.clock
@@ -129,7 +127,6 @@ class FeedTests(SynchronousTestCase):
         return self.sources.group.members[name].reads
 
     def test_full_first(self) -> None:
-        """Who comes with nothing gets everything, from any replica."""
         for name, feed in self.sources.feeds.items():
             watcher = Watcher()
             feed.subscribe(None, watcher)
@@ -138,7 +135,6 @@ class FeedTests(SynchronousTestCase):
             self.assertEqual((watcher.revision, watcher.table), self.sources.table())
 
     def test_changes_only(self) -> None:
-        """Later events hold what changed, and what is no more."""
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
 
@@ -156,7 +152,6 @@ class FeedTests(SynchronousTestCase):
         )
 
     def test_resume(self) -> None:
-        """Who knows a revision gets what has changed since, elsewhere too."""
         self.feed.subscribe(None, self.watcher).cancel()
         self.sources.set_stock("A", 5)
         self.sources.settle()
@@ -170,7 +165,6 @@ class FeedTests(SynchronousTestCase):
         )
 
     def test_up_to_date(self) -> None:
-        """Who lacks nothing is told so at once, by an empty event."""
         revision, _ = self.sources.table()
 
         self.feed.subscribe(revision, self.watcher)
@@ -179,14 +173,12 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.watcher.events, [empty])
 
     def test_unknown_revision(self) -> None:
-        """A revision ahead of the log gets everything, at once from the leader."""
         self.feed.subscribe(10**9, self.watcher)
 
         self.assertTrue(self.watcher.events[0]["full"])
         self.assertEqual(self.watcher.revision, self.sources.table()[0])
 
     def test_source_behind(self) -> None:
-        """A replica that lags behind a watcher catches up before it says anything."""
         self.sources.group.members["it1"].lagging = True
         self.sources.set_stock("A", 5)
         revision, _ = self.sources.table()
@@ -202,7 +194,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.watcher.revision, revision)
 
     def test_source_behind_for_long(self) -> None:
-        """A replica that does not catch up gives what it has, in full."""
         for source, leader, seconds in (
             ("it1", "it0", REQUEST_TIMEOUT),
             ("it2", None, 0.0),
@@ -221,7 +212,6 @@ class FeedTests(SynchronousTestCase):
             self.assertLess(watcher.revision, revision)
 
     def test_keepalive(self) -> None:
-        """A quiet feed speaks every few seconds, and says when it hears no leader."""
         self.feed.subscribe(None, self.watcher)
         revision = self.watcher.revision
 
@@ -233,7 +223,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.watcher.events[1:], [empty, {**empty, "stale": True}])
 
     def test_merged_for_slow_watchers(self) -> None:
-        """A slow watcher gets one event for all that it missed, once it keeps up."""
         subscription = self.feed.subscribe(None, self.watcher)
         self.sources.settle()
         self.watcher.writable = False
@@ -251,7 +240,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.watcher.table["A"]["stock"], 19)
 
     def test_bursts_are_merged(self) -> None:
-        """However many entries are applied, the feed looks fifty times a second."""
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
         before = self._reads()
@@ -264,7 +252,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.watcher.table["A"]["stock"], 99)
 
     def test_one_query_serves_all(self) -> None:
-        """A hundred watchers of one revision cost one query and one encoding."""
         watchers = [Watcher() for _ in range(100)]
         before = self._reads()
         for watcher in watchers:
@@ -280,7 +267,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(len({id(watcher.raw[-1]) for watcher in watchers}), 1)
 
     def test_nothing_changes(self) -> None:
-        """Entries that leave the items alone bring no event."""
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
 
@@ -290,7 +276,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(len(self.watcher.events), 1)
 
     def test_cancel(self) -> None:
-        """Nothing follows a cancel, and no timer stays behind."""
         subscription = self.feed.subscribe(None, self.watcher)
         self.sources.settle()
 
@@ -303,7 +288,6 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_unreadable(self) -> None:
-        """A read that fails is made again, not at once: it may fail for long."""
         log = self.sources.group.members["it0"]
         log.reads_refused = Refused("overloaded", "busy")
         self.feed.subscribe(None, self.watcher)
@@ -319,12 +303,9 @@ class FeedTests(SynchronousTestCase):
 
 
 class AnyHistoryTests(SynchronousTestCase):
-    """Whatever happens, a watcher's table is the inventory's at its revision."""
-
     @examples(40)
     @given(seed=st.integers(0, 2**32))
     def test_any_history(self, seed: int) -> None:
-        """After every event the table equals the inventory's of that revision."""
         random = Random(seed)
         sources = Sources()
         history = dict([sources.table()])

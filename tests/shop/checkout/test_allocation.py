@@ -1,4 +1,4 @@
-"""Decisions about checkouts."""
+"""Tests of the inventory's decisions about checkouts."""
 
 from __future__ import annotations
 
@@ -35,10 +35,9 @@ from tests.shop.feeding import inventory as inventory_group
 
 
 class FormingTests(SynchronousTestCase):
-    """An inventory whose first command has not come yet."""
+    """An inventory that has not applied its first command yet."""
 
     def test_too_early(self) -> None:
-        """A checkout that comes before the first items is not decided, only put off."""
         replica = Replica("inventory")
 
         def do(index: int, command: Command) -> Answer:
@@ -53,7 +52,7 @@ class FormingTests(SynchronousTestCase):
 
 
 class TakeTests(SynchronousTestCase):
-    """All lines of an order are taken, or none (S8)."""
+    """Stock is allocated for all lines of an order, or for none (S8)."""
 
     def setUp(self) -> None:
         self.group = inventory_group()
@@ -79,7 +78,6 @@ class TakeTests(SynchronousTestCase):
         return {item.id: item.stock for item in items}
 
     def test_taken(self) -> None:
-        """A taking keeps the names and prices of its instant, in the order's order."""
         answer = self.take(7, ("B", 2), ("A", 1), expected_total=600)
 
         self.assertEqual(
@@ -94,8 +92,7 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.group.read(inventory.items).revision, self.group.index)
 
     def test_another_orders_number(self) -> None:
-        """An order that has the number of another one, as in a shard that was put back
-        to an old copy, is not given that one's decision: it could not be its own."""
+        """Ids can collide if a shard was reset to an old copy of its files."""
         decided = {
             7: self.take(7, ("A", 1), ("B", 1)),
             8: self.take(8, ("A", 1000), ("B", 1)),
@@ -112,7 +109,6 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.group.read(inventory.items), before)
 
     def test_out_of_stock(self) -> None:
-        """One line too many and nothing is taken; all shortages are told."""
         self.group.do(RemoveItem(None, None, "C"))
         before = self.group.read(inventory.items)
 
@@ -127,7 +123,6 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.group.read(inventory.items), before)
 
     def test_price_changed(self) -> None:
-        """Another total than the expected takes nothing, and tells the new prices."""
         before = self.group.read(inventory.items)
 
         answer = self.take(7, ("A", 2), expected_total=199)
@@ -136,13 +131,11 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.group.read(inventory.items), before)
 
     def test_stock_before_prices(self) -> None:
-        """What is both out of stock and of another price is out of stock."""
         answer = self.take(7, ("A", 101), ("B", 1), expected_total=1)
 
         self.assertEqual(answer, OutOfStock((Shortage("A", 101, 100),)))
 
     def test_taken_once(self) -> None:
-        """A taking is remembered for ever, as it was, whatever has changed since."""
         first = self.take(7, ("A", 60), ("B", 1))
         self.group.do(PutItem(None, None, "A", "Renamed", 1, 50))
         self.group.do(RemoveItem(None, None, "B"))
@@ -155,7 +148,6 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.stock(), before)
 
     def test_refused_once(self) -> None:
-        """A refusal is remembered, though there is stock by now."""
         refused = self.take(7, ("A", 101))
         changed = self.take(8, ("A", 1), expected_total=1)
         self.group.do(ChangeStock(None, None, "A", 100))
@@ -165,7 +157,6 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.stock()["A"], 200)
 
     def test_lapsed(self) -> None:
-        """A refusal is forgotten once its order is finished; a late take is refused."""
         self.take(7, ("A", 101))
         self.take(9, ("A", 101))
         self.take(7, ("A", 101), group_id="s2")
@@ -180,21 +171,18 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(len(self.group.replica.rows("refused_takes")), 2)
 
     def test_finished_never_goes_back(self) -> None:
-        """A late report of less changes nothing."""
         self.take(10, ("B", 1), finished=8)
         self.take(11, ("B", 1), finished=3)
 
         self.assertEqual(self.take(8, ("A", 1)), Lapsed())
 
     def test_orders_of_two_shards(self) -> None:
-        """Equal indexes of two shards are two orders."""
         self.take(7, ("A", 1))
         self.take(7, ("A", 2), group_id="s2")
 
         self.assertEqual(self.stock()["A"], 97)
 
     def test_reset_and_removal_are_changes(self) -> None:
-        """Takings stay accounted for when an item is reset, removed and put again."""
         cursor = self.group.replica.cursor
         self.group.do(PutItem(None, None, "D", "Item D", 5, 10))
         self.take(1, ("A", 3), ("D", 4))
@@ -211,7 +199,6 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual(self.stock(), {"A": 0, "B": 100, "C": 100, "D": 0})
 
     def test_hidden(self) -> None:
-        """What only the staff sees is not for sale, whatever there is of it."""
         self.group.do(ChangeItem(None, None, "A", None, None, None, hidden=True))
         refused = self.take(1, ("A", 1))
         self.group.do(ChangeItem(None, None, "A", None, None, None, hidden=False))
@@ -220,7 +207,6 @@ class TakeTests(SynchronousTestCase):
         self.assertIsInstance(self.take(2, ("A", 1)), Taken)
 
     def test_taxes(self) -> None:
-        """Each rate has its share of what is sold at it; shipping has the shop's."""
         self.group.do(ChangeItem(None, None, "A", None, 10_260, None, tax="2,6"))
         self.group.do(ChangeItem(None, None, "B", None, 10_810, None))
         lines = (TakeLine("A", 1), TakeLine("B", 2))

@@ -20,7 +20,7 @@ from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 
 
 class CoordinatorTests(SynchronousTestCase):
-    """Pending orders come to an end."""
+    """The coordinator finishes every pending order."""
 
     def setUp(self) -> None:
         self.world = World()
@@ -39,7 +39,6 @@ class CoordinatorTests(SynchronousTestCase):
         return self.world.leader.settle(begun)
 
     def test_placed(self) -> None:
-        """What is in stock becomes an order, and the cart is empty."""
         outcome = self.successResultOf(self._checkout())
 
         assert isinstance(outcome, Order)
@@ -50,7 +49,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.stock_of("A"), 98)
 
     def test_refused(self) -> None:
-        """What is not in stock stays in the cart, and nothing is taken at all."""
         self.world.set_stock("A", 1)
 
         outcome = self.successResultOf(self._checkout())
@@ -63,7 +61,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.stock_of("B"), 100)
 
     def test_last_item(self) -> None:
-        """Of fifty checkouts of the last item one gets it; the other carts stay."""
         world = self.world
         world.set_stock("C", 1)
         world.inventory.holds = True
@@ -87,7 +84,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(full), 49)
 
     def test_found_by_a_new_leader(self) -> None:
-        """An order that was cut off is finished by whoever leads next, unasked."""
         self.world.inventory.down = True
         waiting = self._checkout()
 
@@ -101,7 +97,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(self.world.placed()), 1)
 
     def test_found_by_the_same_leader(self) -> None:
-        """An order whose caller never heard that it began is finished all the same."""
         self.world.begin("ada")
         self.assertEqual(len(self.world.pending()), 1)
 
@@ -111,7 +106,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(self.world.placed()), 1)
 
     def test_overtaken_survey(self) -> None:
-        """What was finished while a survey was read is not finished again."""
         self.world.inventory.holds = True
         checkout = self._checkout()
         store = self.world.shard.members["s1r0"]
@@ -132,7 +126,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(list(self.world.inventory.on_their_way), [])
 
     def test_no_search_for_nothing(self) -> None:
-        """Surveys search only after something has happened to an order."""
         self.successResultOf(self._checkout())
         self.world.clock.advance(SURVEY_SECONDS)
         searches = []
@@ -147,7 +140,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(searches), 1)
 
     def test_hold_ends_in_a_quiet_shop(self) -> None:
-        """Time alone is enough for an unpaid order's stock to go back."""
         self.tearDown()
         self.world = World(Terms(payment_seconds=5))
         self.world.register("ada")
@@ -160,14 +152,13 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.stock_of("A"), 100)
 
     def test_cancelled_before_its_checkout_is_heard_of(self) -> None:
-        """Who cancels an order at once is told so when its stock is back, though the
-        coordinator waits for the checkout's own answer still."""
         self.world.inventory.holds = True
         checkout = self._checkout()
         (take,) = self.world.inventory.on_their_way
         taken = msgspec.json.decode(self.world.inventory.do(take), type=Taken)
         (order,) = self.world.pending()
-        self.world.do(FinishCheckout(order, taken))  # A former leader's, and late.
+        # A late proposal of an earlier leader.
+        self.world.do(FinishCheckout(order, taken))
         self.assertEqual(self.world.stock_of("A"), 98)
 
         begun = self.world.do(CancelOrder(None, None, order, by="boss"))
@@ -184,7 +175,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.successResultOf(checkout)
 
     def test_inventory_outage(self) -> None:
-        """The inventory is asked until it answers, less and less often."""
         self.world.inventory.down = True
         waiting = self._checkout()
         self.world.clock.pump([0.1] * 600)
@@ -197,7 +187,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertIsInstance(self.successResultOf(waiting), Order)
 
     def test_silent_inventory(self) -> None:
-        """A call that is never answered is given up, and made again."""
         self.world.inventory.holds = True
         waiting = self._checkout()
         self.world.clock.advance(REQUEST_TIMEOUT)
@@ -209,7 +198,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.stock_of("A"), 98)
 
     def test_taken_but_unanswered(self) -> None:
-        """Asking again takes nothing again."""
         self.world.inventory.holds = True
         waiting = self._checkout()
         self.world.inventory.lose_answer()
@@ -222,7 +210,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.stock_of("A"), 98)
 
     def test_finished_but_unanswered(self) -> None:
-        """A finish whose answer is lost is proposed again, and its caller hears it."""
         for stock, kind in ((100, Order), (0, Refusal)):
             self.world.set_stock("A", stock)
             begun = self.world.begin("ada", key=f"stock {stock}")
@@ -240,7 +227,6 @@ class CoordinatorTests(SynchronousTestCase):
             self.assertIsInstance(self.successResultOf(waiting), kind)
 
     def test_one_settlement_of_an_order(self) -> None:
-        """Callers, surveys and retries of one order share one way."""
         self.world.inventory.holds = True
         begun = self.world.begin("ada", key="k")
         assert isinstance(begun, CheckoutBegun)
@@ -254,7 +240,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(set(map(repr, outcomes))), 1)
 
     def test_a_waiter_may_leave(self) -> None:
-        """Who stops waiting stops nothing."""
         self.world.inventory.holds = True
         waiting = self._checkout()
 
@@ -265,7 +250,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(self.world.placed()), 1)
 
     def test_ended(self) -> None:
-        """Who waits for a cart to thaw hears when its order is over, found or not."""
         self.world.inventory.holds = True
         begun = self.world.begin("ada")
         assert isinstance(begun, CheckoutBegun)
@@ -278,7 +262,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.successResultOf(self.world.leader.ended(begun.order))
 
     def test_deposed(self) -> None:
-        """A deposed coordinator does nothing more, and says so to who waits."""
         self.world.inventory.holds = True
         waiting = self._checkout()
         former = self.world.leader
@@ -293,7 +276,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.failureResultOf(former.ended("shard-1"), DeposedError)
 
     def test_late_message_of_a_former_leader(self) -> None:
-        """A take that comes after its order was refused and forgotten takes nothing."""
         world = self.world
         world.set_stock("A", 0)
         world.inventory.holds = True
@@ -320,7 +302,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(world.stock_of("A"), 98)
 
     def test_bounded_at_once(self) -> None:
-        """More orders than may be under way take their turns, and all end."""
         world = self.world
         world.inventory.holds = True
         count = SETTLEMENTS_AT_ONCE_MAX + 10
@@ -339,8 +320,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(world.stock_of("C"), 0)
 
     def test_deposed_with_many_in_turn(self) -> None:
-        """Orders that wait for their turn when their leader is deposed, however many,
-        take none with them."""
         world = self.world
         world.inventory.holds = True
         count = 2 * SETTLEMENTS_AT_ONCE_MAX
@@ -358,8 +337,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(world.inventory.on_their_way), SETTLEMENTS_AT_ONCE_MAX)
 
     def test_undecided(self) -> None:
-        """Orders that the inventory refuses to decide, however many, keep no other
-        from its turn."""
         world = self.world
         for number in range(SETTLEMENTS_AT_ONCE_MAX):
             world.register(f"user{number}")
@@ -373,7 +350,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(len(world.pending()), SETTLEMENTS_AT_ONCE_MAX)
 
     def test_unreadable(self) -> None:
-        """A survey that fails is made again."""
         log = self.world.shard.members["s1r0"]
         self.world.begin("ada")
         log.reads_refused = Refused("overloaded", "busy")
@@ -386,7 +362,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.pending(), ())
 
     def test_not_understood(self) -> None:
-        """An answer that cannot be read decides nothing; the order waits for one."""
         self.world.inventory.garbled = True
         waiting = self._checkout()
         self.assertNoResult(waiting)
@@ -398,7 +373,6 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertIsInstance(self.successResultOf(waiting), Order)
 
     def test_broken(self) -> None:
-        """A failure that must not be is reported, so that the replica stops."""
         self.world.shard.members["s1r0"].reads_refused = ZeroDivisionError()
 
         self.world.clock.advance(SURVEY_SECONDS)

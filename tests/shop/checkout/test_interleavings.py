@@ -33,7 +33,7 @@ MEMBERS = ("s1r0", "s1r1", "s1r2")
 
 
 class Interleavings(RuleBasedStateMachine):
-    """Everything that can happen between a checkout's steps, in any order."""
+    """A Hypothesis machine that injects faults between the steps of checkouts."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -48,7 +48,7 @@ class Interleavings(RuleBasedStateMachine):
         self.last_key: dict[str, str] = {}
         self.outcomes: dict[str, list[Outcome]] = {}
 
-    # --- What happens ----------------------------------------------------------------
+    # --- Actions ---------------------------------------------------------------------
 
     @rule(user=st.sampled_from(USERS), item=st.sampled_from(ITEMS))
     def check_out(self, user: str, item: str) -> None:
@@ -62,7 +62,7 @@ class Interleavings(RuleBasedStateMachine):
     @precondition(lambda self: self.last_key)
     @rule(user=st.sampled_from(USERS))
     def check_out_again(self, user: str) -> None:
-        """Send the last checkout again, under its key."""
+        """Retry the last checkout with the same key."""
         with_holds, self.world.shard.holds = self.world.shard.holds, False
         if user in self.last_key and self.world.shard.leader is not None:
             self._begin(user, self.last_key[user])
@@ -88,13 +88,13 @@ class Interleavings(RuleBasedStateMachine):
     @precondition(lambda self: self.world.inventory.on_their_way)
     @rule(how=st.sampled_from(("deliver", "lose", "lose_answer", "double")))
     def inventory(self, how: str) -> None:
-        """A call reaches the inventory, or not, or twice, or its answer is lost."""
+        """Deliver, drop or duplicate a call to the inventory, or drop its response."""
         getattr(self.world.inventory, how)()
 
     @precondition(lambda self: self.world.shard.waiting)
     @rule(lost=st.booleans())
     def shard(self, lost: bool) -> None:
-        """The oldest proposal is committed, its answer perhaps lost."""
+        """Commit the oldest proposal, and possibly lose its result."""
         self.world.shard.answers_lost = int(lost)
         self.world.shard.commit(1)
         self.world.shard.answers_lost = 0
@@ -105,7 +105,9 @@ class Interleavings(RuleBasedStateMachine):
         unnoticed=st.booleans(),
     )
     def lead(self, member: str, committed: int, unnoticed: bool) -> None:
-        """Another member leads; of what waits some is in its log, the rest is lost."""
+        """Elect another leader. Some waiting proposals are committed, and the rest
+        lost.
+        """
         if member == self.world.shard.leader:
             return
         if self.world.shard.members[member].deluded:
@@ -116,25 +118,23 @@ class Interleavings(RuleBasedStateMachine):
 
     @rule(member=st.sampled_from(MEMBERS))
     def notice(self, member: str) -> None:
-        """A paused former leader hears of the new one."""
+        """Let a paused ex-leader learn that it was replaced."""
         if self.world.shard.members[member].deluded:
             self.world.shard.members[member].notice()
 
     @rule(seconds=st.sampled_from((0.05, 0.4, SURVEY_SECONDS, REQUEST_TIMEOUT)))
     def wait(self, seconds: float) -> None:
-        """Time passes."""
         self.world.clock.advance(seconds)
 
     @rule(item=st.sampled_from(ITEMS), stock=st.integers(0, 4))
     def restock(self, item: str, stock: int) -> None:
-        """The operator counts again."""
         self.world.set_stock(item, stock)
 
-    # --- What must hold --------------------------------------------------------------
+    # --- Invariants ------------------------------------------------------------------
 
     @invariant()
     def stock_is_conserved(self) -> None:
-        """S7: what is missing from stock has been taken, item by item."""
+        """S7: for each item, the units missing from stock equal those allocated."""
 
         def query(tables: Tables) -> list[tuple[str, int, int]]:
             tables.cursor.execute(
@@ -152,7 +152,9 @@ class Interleavings(RuleBasedStateMachine):
 
     @invariant()
     def checkouts_are_whole(self) -> None:
-        """S8: placed is taken, and taken is placed or pending, line by line."""
+        """S8: every placed order is allocated, and every allocation is placed or
+        pending.
+        """
         placed, taken = self.world.placed(), self.world.taken()
         for order, lines in placed.items():
             assert taken[order] == lines
@@ -162,7 +164,7 @@ class Interleavings(RuleBasedStateMachine):
 
     @invariant()
     def keys_have_one_outcome(self) -> None:
-        """S6: whoever asks under a key hears the same, and it is true."""
+        """S6: all calls with one key get the same outcome, which matches the state."""
         for outcomes in self.outcomes.values():
             assert all(outcome == outcomes[0] for outcome in outcomes)
             if isinstance(outcomes[0], Order):
@@ -173,7 +175,7 @@ class Interleavings(RuleBasedStateMachine):
         assert self.world.broken == []
 
     def teardown(self) -> None:
-        """When all is well again, every checkout ends without anybody's help."""
+        """Heal all faults, and check that every checkout finishes without a client."""
         world = self.world
         world.shard.holds = world.inventory.holds = False
         for log in world.shard.members.values():
@@ -201,10 +203,7 @@ class Interleavings(RuleBasedStateMachine):
 
 
 class InterleavingsTests(SynchronousTestCase):
-    """The saga cut anywhere, by anything."""
-
     def test_interleavings(self) -> None:
-        """Lost, late and doubled messages and any leaders leave every promise kept."""
         run_state_machine_as_test(
             Interleavings,
             settings=examples(

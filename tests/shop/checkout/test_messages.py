@@ -1,4 +1,4 @@
-"""What a shard and the inventory tell each other comes to one story."""
+"""Tests of the commands that pass between a shard and the inventory."""
 
 from __future__ import annotations
 
@@ -23,7 +23,6 @@ TERMS = Terms(payment_seconds=60, shipping=500, tax=800)
 
 class CheckoutTests(SynchronousTestCase):
     def test_there_and_back(self) -> None:
-        """An order is taken on the shop's terms, and given back."""
         stock, customers = inventory(), shard()
         session = customers.log_in("ada")
         customers.do(AddToCart(session, None, "A", 2))

@@ -1,4 +1,4 @@
-"""Checkouts between a shard and the inventory, with every message lost or repeated."""
+"""Checkouts between shards and the inventory, with lost and repeated messages."""
 
 from __future__ import annotations
 
@@ -52,15 +52,16 @@ USERS = ("ada", "bob", "eve")
 ITEMS = st.sampled_from(("A", "B"))
 ANY = st.integers(0, 10_000)
 PAYMENT_SECONDS = 60
-"""For so long orders of the first shard wait for their payments."""
+"""The payment period for the orders of the first shard."""
 
 
 class Checkouts(RuleBasedStateMachine):
-    """Three shoppers on two shards, one inventory, and messages that stay around.
+    """Three customers on two shards, one inventory, and messages that are never
+    removed.
 
-    What a leader has once sent may arrive at any time, any number of times, as from
-    former leaders that do not know yet; nothing need arrive. Some orders have to be
-    paid, which few are; some are cancelled.
+    A message that was sent once may arrive at any time, any number of times, or never,
+    as if from a leader that does not know it was replaced. Some orders need payment,
+    and some are paid or cancelled.
     """
 
     def __init__(self) -> None:
@@ -96,7 +97,9 @@ class Checkouts(RuleBasedStateMachine):
 
     @rule(name=st.sampled_from(("s1", "s2")))
     def survey(self, name: str) -> None:
-        """A leader looks for pending orders and sends what there is to take."""
+        """Scan a shard like its leader, and queue the requests for its unfinished
+        orders.
+        """
         group = self.shards[name]
         finished = group.read(orders.finished_index)
         for begun in group.read(orders.pending):
@@ -109,7 +112,9 @@ class Checkouts(RuleBasedStateMachine):
 
     @rule(choice=ANY, by=st.sampled_from(("boss", None)))
     def cancel(self, choice: int, by: str | None) -> None:
-        """The shop may cancel any order; its shopper one that is not paid."""
+        """Cancel an order as staff, or as its customer, who can only cancel unpaid
+        ones.
+        """
         known = list(self.orders().values())
         if known:
             order = known[choice % len(known)]
@@ -188,7 +193,7 @@ class Checkouts(RuleBasedStateMachine):
         self.stock.do(ResetInventory(None, None))
 
     def taken(self) -> dict[str, list[tuple[str, str, int, int]]]:
-        """Return the lines that the inventory has taken, by order."""
+        """Return the allocated lines, by order id."""
         cursor = self.stock.replica.cursor
         cursor.execute(
             "SELECT group_id, order_index, item, name, quantity, price"
@@ -200,7 +205,7 @@ class Checkouts(RuleBasedStateMachine):
         return lines
 
     def given_back(self) -> set[str]:
-        """Return the orders whose lines the inventory has taken back."""
+        """Return the ids of the restocked orders."""
         cursor = self.stock.replica.cursor
         cursor.execute("SELECT group_id, order_index FROM returns")
         return {f"{group_id}-{index}" for group_id, index in cursor.fetchall()}
@@ -221,9 +226,9 @@ class Checkouts(RuleBasedStateMachine):
 
     @invariant()
     def checkouts_are_whole(self) -> None:
-        """What is placed is taken; what is taken is placed or pending (S8).
+        """Every placed order is allocated, and every allocation has its order (S8).
 
-        What was taken back is cancelled, for good.
+        Every restocked order is cancelled.
         """
         taken, known = self.taken(), self.orders()
         for order_id in self.given_back():
@@ -242,7 +247,9 @@ class Checkouts(RuleBasedStateMachine):
             ]
 
     def teardown(self) -> None:
-        """The next leaders finish what they find; then nothing is pending or held."""
+        """Deliver all outstanding messages, and check that nothing stays pending or
+        held.
+        """
         self.takes.clear()
         self._finish_all()
         self.wait(PAYMENT_SECONDS)
@@ -273,10 +280,8 @@ class Checkouts(RuleBasedStateMachine):
 
 
 class CheckoutModelTests(SynchronousTestCase):
-    """A checkout is whole, whatever becomes of its messages."""
-
     def test_any_interleaving(self) -> None:
-        """Lost, late, repeated steps sell nothing twice and lose nothing (S7, S8)."""
+        """Lost, late or repeated steps sell nothing twice (S7, S8)."""
         run_state_machine_as_test(
             Checkouts,
             settings=examples(60, stateful_step_count=40),

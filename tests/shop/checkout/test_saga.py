@@ -31,13 +31,10 @@ PLACED = Order("shard-7", "placed", (ShownLine("A", "Apple", 2, 100),), 200, 1_0
 
 
 class CheckoutTests(SynchronousTestCase):
-    """The way of one checkout."""
-
     def setUp(self) -> None:
         self.saga = Checkout(BEGUN)
 
     def test_take_first(self) -> None:
-        """The inventory is asked with the order's own lines, total and number."""
         self.assertEqual(
             self.saga.next("shard", 5),
             Take(
@@ -50,14 +47,12 @@ class CheckoutTests(SynchronousTestCase):
         )
 
     def test_no_order_reports_itself_finished(self) -> None:
-        """A take never tells the inventory to forget the very order it is about."""
         take = self.saga.next("shard", 9)
 
         assert isinstance(take, Take)
         self.assertEqual(take.finished, 6)
 
     def test_terms(self) -> None:
-        """The shop's terms go to those who need them: fees to the inventory."""
         checkout = Checkout(BEGUN, Terms(60, 590, 5_000, 810))
 
         take = checkout.next("shard", 5)
@@ -72,7 +67,6 @@ class CheckoutTests(SynchronousTestCase):
         self.assertEqual(finish, FinishCheckout("shard-7", TAKEN, 60))
 
     def test_finish_with_exactly_the_answer(self) -> None:
-        """What the inventory said goes into the shard's log, word for word."""
         for decision in (
             TAKEN,
             OutOfStock((Shortage("A", 2, 1),)),
@@ -87,7 +81,6 @@ class CheckoutTests(SynchronousTestCase):
             )
 
     def test_the_log_has_the_last_word(self) -> None:
-        """The outcome is what the shard's log answers, and then nothing comes next."""
         self.saga.decided(TAKEN)
 
         self.saga.finished(PLACED)
@@ -96,7 +89,6 @@ class CheckoutTests(SynchronousTestCase):
         self.assertIsNone(self.saga.next("shard", 5))
 
     def test_finished_before(self) -> None:
-        """Where it was finished before, the decision says what came of it."""
         refused = OutOfStock((Shortage("A", 2, 1),))
         outcomes = []
         for decision in (TAKEN, refused, PriceChanged(300, ()), Lapsed()):
@@ -118,10 +110,7 @@ class CheckoutTests(SynchronousTestCase):
 
 
 class ReturnTests(SynchronousTestCase):
-    """The way of a cancelled order's lines back into stock."""
-
     def test_cancelled(self) -> None:
-        """The inventory has them before the shard says so."""
         returning = Return(ReturnBegun("shard-7", 7))
 
         self.assertEqual(returning.next(), TakeBack("shard", 7))
@@ -133,7 +122,6 @@ class ReturnTests(SynchronousTestCase):
         self.assertIsNone(returning.next())
 
     def test_found(self) -> None:
-        """One that is found by its time alone is cancelled first, if it can be."""
         paid, unpaid = (Return(ReturnBegun("shard-7", 7), found=True) for _ in "ab")
         self.assertEqual(unpaid.next(), ExpireOrder("shard-7"))
 

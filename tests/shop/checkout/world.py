@@ -1,4 +1,4 @@
-"""A shard with a coordinator on each member, and an inventory that may be slow."""
+"""A shard with a coordinator on each replica, and an inventory with faults."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ TERMS = Terms()
 
 @dataclass
 class Asking:
-    """A call on its way to the inventory."""
+    """A call that is in flight to the inventory."""
 
     call: str
     args: Mapping[str, Any]
@@ -51,12 +51,12 @@ class Asking:
 
 
 class SlowInventory:
-    """The inventory's client, whose messages arrive, get lost or come twice at will.
+    """A fake inventory client that can delay, lose or duplicate calls.
 
-    :ivar holds: while true, calls wait for :meth:`deliver` and its like.
-    :ivar down: while true, calls are refused, as without a leader.
-    :ivar garbled: while true, answers cannot be understood.
-    :ivar undecided: the numbers of orders that are refused, whenever it is asked.
+    :ivar holds: While true, calls are queued until the test delivers or loses them.
+    :ivar down: While true, calls fail as if the inventory had no leader.
+    :ivar garbled: While true, responses cannot be decoded.
+    :ivar undecided: The log indexes of the orders for which every call fails.
     """
 
     def __init__(self, memory: MemoryGroup) -> None:
@@ -89,7 +89,7 @@ class SlowInventory:
         return succeed(self.do(asking))
 
     def do(self, asking: Asking) -> msgspec.Raw:
-        """Have the inventory's leader do a call."""
+        """Apply a call at the inventory's leader, and return the response."""
         leader = self.memory.leader
         assert leader is not None
         log = self.memory.members[leader]
@@ -109,32 +109,32 @@ class SlowInventory:
         return msgspec.Raw(msgspec.json.encode(answers[0]))
 
     def deliver(self) -> None:
-        """Do the oldest call, and answer it."""
+        """Apply the oldest call, and deliver its response."""
         asking = self.on_their_way.pop(0)
         answer = self.do(asking)
         if not asking.answer.called:
             asking.answer.callback(answer)
 
     def lose(self) -> None:
-        """Lose the oldest call before it is done; its sender cannot know."""
+        """Drop the oldest call without applying it. Its sender gets a timeout."""
         asking = self.on_their_way.pop(0)
         if not asking.answer.called:
             asking.answer.errback(Refused("timeout", "lost"))
 
     def lose_answer(self) -> None:
-        """Do the oldest call, and lose its answer."""
+        """Apply the oldest call, and drop its response."""
         asking = self.on_their_way.pop(0)
         self.do(asking)
         if not asking.answer.called:
             asking.answer.errback(Refused("timeout", "lost"))
 
     def double(self) -> None:
-        """Do the oldest call, and keep it on its way, to be done again later."""
+        """Apply the oldest call, and leave it queued so that it arrives again."""
         self.do(self.on_their_way[0])
 
 
 class _Calls:
-    """What a member tells its calls, as far as coordinators care."""
+    """Passes a replica's leadership callbacks to its coordinator."""
 
     def __init__(self, coordinator: Coordinator) -> None:
         self.led = coordinator.led
@@ -145,7 +145,7 @@ class _Calls:
 
 
 class World:
-    """One shard, one inventory, users with full carts."""
+    """One shard and one inventory, with helpers to fill carts and inspect orders."""
 
     def __init__(self, terms: Terms = TERMS) -> None:
         self.clock = Clock()
@@ -180,7 +180,7 @@ class World:
         return self.coordinators[self.shard.leader]
 
     def do(self, command: Any) -> Answer:
-        """Have the shard apply a command at once."""
+        """Apply a command on the shard at once."""
         assert self.shard.leader is not None
         answers: list[Answer] = []
         log = self.shard.members[self.shard.leader]
@@ -194,12 +194,12 @@ class World:
         self.change_stock(SetStock(item=item, stock=stock))
 
     def register(self, user: str) -> None:
-        """Make an account whose session is called like the user."""
+        """Create an account, and open a session whose id is the username."""
         self.do(CreateAccount(username=user, password_hash="hash", key=None))
         self.do(OpenSession(username=user, password_hash="hash", session=user))
 
     def fill(self, user: str, **quantities: int) -> None:
-        """Put so many of these items into the user's cart."""
+        """Add the given quantities of items to the user's cart."""
         for item, quantity in quantities.items():
             self.do(AddToCart(session=user, key=None, item=item, quantity=quantity))
 
@@ -211,7 +211,7 @@ class World:
             BeginCheckout(session=user, key=key, expected_total=expected_total)
         )
 
-    # --- What has come of it ---------------------------------------------------------
+    # --- Inspecting the state --------------------------------------------------------
 
     def cart(self, user: str) -> Cart:
         return self.shard.query(lambda cursor: carts.read(cursor, user))
@@ -247,7 +247,7 @@ class World:
         return self.shard.query(query)
 
     def taken(self) -> dict[str, dict[str, int]]:
-        """Return the orders that the inventory has taken, and their lines."""
+        """Return the orders that have an allocation, and their lines."""
 
         def query(tables: Tables) -> dict[str, dict[str, int]]:
             tables.cursor.execute(

@@ -1,4 +1,4 @@
-"""The original's defects, as far as they are the machines': none may come back."""
+"""Regression tests for the defects that the original implementation had."""
 
 from __future__ import annotations
 
@@ -27,10 +27,7 @@ from tests.shop.feeding import shard
 
 
 class DefectTests(SynchronousTestCase):
-    """What the original did wrong."""
-
     def test_selling_the_last_item_twice(self) -> None:
-        """Of five who race for the last item one gets it, and four are told."""
         stock = inventory_group()
         stock.do(SetStock("A", 1))
         shop = shard("s1")
@@ -55,7 +52,6 @@ class DefectTests(SynchronousTestCase):
         assert_conserved(stock.replica.cursor)
 
     def test_negative_quantity_mints_stock(self) -> None:
-        """No order and no cart has a line of less than one."""
         stock = inventory_group()
         shop = shard()
         session = shop.log_in("ada")
@@ -73,7 +69,6 @@ class DefectTests(SynchronousTestCase):
         self.assertEqual((stock.replica.tables(), shop.replica.tables()), before)
 
     def test_repeated_checkout_takes_twice(self) -> None:
-        """A decision that is asked for again takes nothing again."""
         stock = inventory_group()
         take = Take("s1", 7, (TakeLine("A", 10),), None, 0)
 
@@ -84,7 +79,6 @@ class DefectTests(SynchronousTestCase):
         self.assertEqual(stock.read(inventory.items).items[0].stock, 90)
 
     def test_anyone_can_change_stock(self) -> None:
-        """Stock changes for the operator alone."""
         stock = inventory_group()
         session = stock.log_in_operator()
 

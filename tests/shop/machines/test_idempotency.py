@@ -1,4 +1,4 @@
-"""Answers once per key (S6)."""
+"""Tests of idempotency keys (S6)."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ TAKEN = Taken((OrderLine("A", "Item A", 1, 100),), 100, 1_700_000_000)
 
 
 class KeyTests(SynchronousTestCase):
-    """The same user, key, call and arguments have one effect."""
+    """Calls with the same user, key, name and arguments take effect once."""
 
     def setUp(self) -> None:
         self.group = shard_group()
@@ -52,7 +52,6 @@ class KeyTests(SynchronousTestCase):
         return {line.item: line.quantity for line in cart.items}.get(item, 0)
 
     def test_repeated_add(self) -> None:
-        """A repeated add adds nothing, and answers with the cart as it is now."""
         self.add("k1")
         self.add("k2", "B")
 
@@ -61,7 +60,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(answer, Cart(2, (CartLine("A", 1), CartLine("B", 1)), None))
 
     def test_without_key(self) -> None:
-        """What has no key is done as often as it is asked."""
         self.add(None)
         self.add(None)
 
@@ -69,7 +67,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(self.group.replica.rows("remembered_keys"), [])
 
     def test_other_use(self) -> None:
-        """A key that was used for something else is a conflict, and does nothing."""
         self.add("k", "A", 1)
 
         self.assertEqual(self.add("k", "A", 2), CONFLICT)
@@ -84,7 +81,6 @@ class KeyTests(SynchronousTestCase):
         self.assertIsInstance(self.add("k", "A", 1), Cart)
 
     def test_keys_are_the_users(self) -> None:
-        """Two users may use the same key."""
         other = self.group.log_in("bob")
         self.add("k", "A", 1)
 
@@ -93,7 +89,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(answer, Cart(1, (CartLine("B", 2),), None))
 
     def test_keys_outlive_the_session(self) -> None:
-        """A key belongs to the user, whatever session it came by."""
         self.add("k")
         self.group.log_in("ada", "next-session")
 
@@ -102,7 +97,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(self.quantity(), 1)
 
     def test_session_comes_first(self) -> None:
-        """A remembered key tells nothing to whoever is not logged in."""
         self.add("k")
 
         answer = self.group.do(AddToCart("another", "k", "A", 1))
@@ -110,7 +104,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(answer, UNAUTHENTICATED)
 
     def test_refusals_are_remembered(self) -> None:
-        """What the log refused stays refused under its key, though it would do now."""
         self.add(None, "A", QUANTITY_MAX)
         self.assertEqual(self.add("k1"), QUANTITY_TOO_LARGE)
         unknown = AddToCart(self.session, "k2", "B", 1, unknown_item=True)
@@ -125,7 +118,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(self.quantity("B"), 0)
 
     def test_remembered_before_catalogue(self) -> None:
-        """An item that has left the catalogue since does not change a key's answer."""
         self.add("k")
 
         again = AddToCart(self.session, "k", "A", 1, unknown_item=True)
@@ -133,7 +125,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(self.group.do(again), Cart(1, (CartLine("A", 1),), None))
 
     def test_remembered_before_frozen(self) -> None:
-        """A frozen cart does not keep a remembered key waiting."""
         self.add("k")
         begun = self.begin("checkout")
 
@@ -142,7 +133,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(answer, Cart(1, (CartLine("A", 1),), begun.order))
 
     def test_meeting_a_frozen_cart_is_not_remembered(self) -> None:
-        """The same key is done once the cart has thawed."""
         self.add(None)
         begun = self.begin("checkout")
         self.assertEqual(self.add("k"), Frozen(begun.order))
@@ -153,7 +143,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(answer, Cart(3, (CartLine("A", 1),), None))
 
     def test_repeated_checkout(self) -> None:
-        """A repeated checkout is the same order, undecided and placed."""
         self.add(None)
         begun = self.begin("k", 100)
 
@@ -169,7 +158,6 @@ class KeyTests(SynchronousTestCase):
         self.assertEqual(self.quantity(), 1)
 
     def test_refused_checkout(self) -> None:
-        """A checkout that the inventory refused stays refused under its key."""
         decisions = (
             OutOfStock((Shortage("A", 1, 0),)),
             PriceChanged(100, (OrderLine("A", "Item A", 1, 100),)),
@@ -195,7 +183,6 @@ class KeyTests(SynchronousTestCase):
         )
 
     def test_read_ahead(self) -> None:
-        """Whether a key is remembered can be asked without the log."""
         self.add("k")
         before = self.group.replica.tables()
 
@@ -216,7 +203,7 @@ class KeyTests(SynchronousTestCase):
 
 
 class ForgettingTests(SynchronousTestCase):
-    """How long a key is remembered."""
+    """The limits on the number and age of stored keys."""
 
     def setUp(self) -> None:
         self.group = shard_group()
@@ -227,7 +214,6 @@ class ForgettingTests(SynchronousTestCase):
         return self.group.do(SetQuantity(session, key, "A", quantity))
 
     def test_last_thousand(self) -> None:
-        """A user's last keys are remembered, up to the bound, whatever others do."""
         bob = self.group.log_in("bob")
         for number in range(KEYS_PER_USER_MAX):
             self.set_to(f"k{number}")
@@ -244,7 +230,6 @@ class ForgettingTests(SynchronousTestCase):
         )
 
     def test_a_day(self) -> None:
-        """A key is remembered for a day of log time, and not a second longer."""
         self.set_to("k", 1)
         self.group.time += KEY_SECONDS_MAX - 1
         self.assertEqual(self.set_to("k", 2), CONFLICT)
@@ -256,7 +241,6 @@ class ForgettingTests(SynchronousTestCase):
         self.assertEqual(len(self.group.replica.rows("remembered_keys")), 1)
 
     def test_a_key_that_waits_to_be_dropped(self) -> None:
-        """A key too old counts as new even while its row is still there."""
         users = 5
         sessions = [self.group.log_in(f"user-{number}") for number in range(users)]
         each = KEYS_PER_USER_MAX - 1

@@ -1,4 +1,4 @@
-"""Items and the operator."""
+"""Tests of items and staff commands in the inventory's state machine."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ from tests.shop.feeding import inventory as inventory_group
 
 
 class InventoryCase(SynchronousTestCase):
-    """A fresh inventory, and the admin line's way to change it."""
+    """Base class with a new inventory, and helpers that change it without a session."""
 
     def setUp(self) -> None:
         self.group = inventory_group()
@@ -71,10 +71,9 @@ class InventoryCase(SynchronousTestCase):
 
 
 class ItemTests(InventoryCase):
-    """What there is, and how much of it."""
+    """Creating, changing and removing items."""
 
     def test_fresh(self) -> None:
-        """A fresh inventory has A, B and C, 100 each, at 100, 250 and 999 cents."""
         self.assertEqual(
             [(item.id, item.price, item.stock) for item in self.items().items],
             [("A", 100, 100), ("B", 250, 100), ("C", 999, 100)],
@@ -82,7 +81,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.items().revision, self.group.index)
 
     def test_founded_once(self) -> None:
-        """Founding a group again leaves the inventory as it is."""
         self.change("A", -1)
         before = self.items()
 
@@ -91,7 +89,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.items(), before)
 
     def test_put(self) -> None:
-        """Putting an item makes it, or sets what is different of it."""
         self.put("D", 5, 7)
         self.put("A", 1, 2)
         answer = self.put("A", 1, 3)
@@ -113,7 +110,6 @@ class ItemTests(InventoryCase):
         )
 
     def test_change_of_an_item(self) -> None:
-        """What is not given stays, above all the stock that others buy from."""
         self.group.do(ChangeItem(None, None, "A", None, 777, None))
         self.group.do(ChangeItem(None, None, "B", "Bee", None, 3))
 
@@ -124,7 +120,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(unknown, ITEM_UNKNOWN)
 
     def test_put_of_the_same(self) -> None:
-        """What changes nothing is no change."""
         self.put("D", 5, 7)
         before = self.items()
 
@@ -139,7 +134,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(after.revision, before.revision + 4)
 
     def test_change(self) -> None:
-        """Stock is changed by an amount, within its bounds, or not at all."""
         self.change("A", -100)
         self.change("B", STOCK_MAX - 100)
         before = self.items()
@@ -151,7 +145,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.stock(), {"A": 0, "B": STOCK_MAX, "C": 100})
 
     def test_set_stock(self) -> None:
-        """The admin line sets the stock of an item that is there."""
         answer = self.group.do(SetStock("A", 5))
 
         self.assertIsInstance(answer, InventoryChanged)
@@ -159,7 +152,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.group.do(SetStock("Z", 5)), ITEM_UNKNOWN)
 
     def test_remove(self) -> None:
-        """A removed item is gone, once, and can be put again."""
         self.remove("B")
 
         self.assertEqual(self.stock(), {"A": 100, "C": 100})
@@ -171,7 +163,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.stock(), {"A": 100, "B": 1, "C": 100})
 
     def test_reset(self) -> None:
-        """A reset goes back to the first three items; others go."""
         self.put("D")
         self.put("A", 1, 1)
         self.remove("B")
@@ -182,7 +173,6 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.items(), Inventory(self.group.index, INITIAL_ITEMS))
 
     def test_full_catalogue(self) -> None:
-        """A full catalogue takes no new item, changes those it has, and fits a line."""
         self.fill("x", CATALOGUE_ITEMS_MAX - len(INITIAL_ITEMS))
 
         self.assertIn("at most 4000 items", self.refused("D"))
@@ -192,7 +182,6 @@ class ItemTests(InventoryCase):
         self.assertIn("at most 4000 items", self.refused("B"))
 
     def test_long_names(self) -> None:
-        """However long the names are that are typed, the catalogue fits a line."""
         name = "ไ" * ITEM_NAME_CHARACTERS_MAX
         self.fill(name, 2_000)
         while isinstance(self.put(f"{self.group.index}", name=name), InventoryChanged):
@@ -214,10 +203,9 @@ class ItemTests(InventoryCase):
 
 
 class ChangesTests(InventoryCase):
-    """What a watcher lacks."""
+    """Queries for the changes since a revision."""
 
     def test_since(self) -> None:
-        """Changes are what has another revision by now, removals among them."""
         start = self.items().revision
         self.put("D", 5, 7)
         self.remove("B")
@@ -242,7 +230,6 @@ class ChangesTests(InventoryCase):
         )
 
     def test_full(self) -> None:
-        """Whoever has nothing, or something from the future, gets everything."""
         self.remove("B")
         everything = Changes(
             self.group.index, True, (INITIAL_ITEMS[0], INITIAL_ITEMS[2]), ()
@@ -253,8 +240,6 @@ class ChangesTests(InventoryCase):
         self.assertEqual(self.changes(-1), everything)
 
     def test_more_than_a_line_holds(self) -> None:
-        """Where more has come and gone than a catalogue holds, all is told anew: what
-        is gone stays as rows, and might not fit a line."""
         before = self.items().revision
         for at in range(CATALOGUE_ITEMS_MAX + 1):
             self.put(f"i{at}")
@@ -268,7 +253,7 @@ class ChangesTests(InventoryCase):
 
 
 class OperatorTests(InventoryCase):
-    """Who may change the inventory, and how often."""
+    """Authorisation and idempotency of catalogue commands."""
 
     def commands(self, session: str | None, key: str | None) -> list[Command]:
         return [
@@ -279,7 +264,6 @@ class OperatorTests(InventoryCase):
         ]
 
     def test_needs_the_operators_session(self) -> None:
-        """Nobody changes the inventory without the operator's session."""
         before = self.items()
 
         for command in self.commands("another", "k"):
@@ -288,7 +272,6 @@ class OperatorTests(InventoryCase):
         self.assertEqual(self.items(), before)
 
     def test_once_a_key(self) -> None:
-        """A repeated change has one effect and answers with the revision as it is."""
         session = self.group.log_in_operator()
         self.group.do(ChangeStock(session, "k1", "A", -10))
         self.group.do(ChangeStock(session, "k2", "A", -5))
@@ -303,7 +286,6 @@ class OperatorTests(InventoryCase):
         self.assertEqual(self.items(), now)
 
     def test_refusals_are_remembered(self) -> None:
-        """A refused change stays refused under its key."""
         session = self.group.log_in_operator()
         command = ChangeStock(session, "k", "A", -101)
         self.assertEqual(self.group.do(command), STOCK_TOO_SMALL)
@@ -313,7 +295,6 @@ class OperatorTests(InventoryCase):
         self.assertEqual(self.stock()["A"], 200)
 
     def test_every_call_has_its_key(self) -> None:
-        """Every kind of change is remembered as itself."""
         session = self.group.log_in_operator()
         for number, command in enumerate(self.commands(session, None)):
             keyed = msgspec.structs.replace(command, key=f"k{number}")
@@ -327,7 +308,6 @@ class OperatorTests(InventoryCase):
             self.assertEqual(self.items(), before)
 
     def test_read_ahead(self) -> None:
-        """Whether a key is remembered can be asked without the log."""
         session = self.group.log_in_operator()
         self.group.do(ChangeStock(session, "k", "A", -10))
 

@@ -1,4 +1,4 @@
-"""The inventory against a plain model of it, whatever is done in whatever order."""
+"""Compares the inventory with a simple model under random command sequences."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ LINES = st.lists(
 
 
 class Terms(NamedTuple):
-    """What an order is sold on, as a take says it."""
+    """The shipping and tax fields of an allocation request."""
 
     shipping: int | None = None
     shipping_free_from: int | None = None
@@ -63,11 +63,11 @@ class Terms(NamedTuple):
 
 
 TERMS = st.sampled_from((None, Terms(), Terms(40), Terms(40, 50), Terms(tax=1900)))
-"""None of a shard that has an older version still."""
+"""None stands for a shard on an older format version, which sends no terms."""
 
 
 class InventoryModel(RuleBasedStateMachine):
-    """Operator changes, takes, returns and events: what is read is the model's."""
+    """Applies random commands to the inventory and to a model, and compares them."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -137,7 +137,7 @@ class InventoryModel(RuleBasedStateMachine):
 
     @rule(shard=st.sampled_from(("s1", "s2")), index=st.integers(1, 12))
     def take_back(self, shard: str, index: int) -> None:
-        """A cancelled order's lines go back once, as far as there is such an item."""
+        """Restock an order. This takes effect once, and skips removed items."""
         taken = self.decisions.get((shard, index))
         refused = "" if isinstance(taken, Taken) else "conflict"
         if isinstance(taken, Taken) and (shard, index) not in self.returned:
@@ -149,14 +149,14 @@ class InventoryModel(RuleBasedStateMachine):
 
     @rule(shard=st.sampled_from(("s1", "s2")), events=st.integers(0, 9))
     def place(self, shard: str, events: int) -> None:
-        """A shard says how many events there are, in whatever order that arrives."""
+        """Report a shard's event count, possibly out of order."""
         known = [number for of, number in self.feed if of == shard]
         self.feed += [(shard, n) for n in range(len(known) + 1, events + 1)]
         self._do(PlaceEvents(shard, events))
 
     @rule(place=st.integers(0, 20), limit=st.integers(1, 5))
     def read_feed(self, place: int, limit: int) -> None:
-        """Whoever goes on after a place gets the next events, none left out."""
+        """Check that reading from any offset returns the next events without gaps."""
         parts = self.group.read(lambda c: feed_offsets.parts(c, place, limit))
         found = [
             (part.group_id, number)
@@ -170,7 +170,9 @@ class InventoryModel(RuleBasedStateMachine):
 
     @rule()
     def watch(self) -> None:
-        """A watcher who catches up has the inventory, whatever it had before."""
+        """Check that applying the changes since the last revision gives the current
+        items.
+        """
         revision = self.revision
         changes: Changes = self.group.read(lambda c: inventory.changes(c, revision))
         if changes.full:
@@ -240,7 +242,7 @@ class InventoryModel(RuleBasedStateMachine):
         total += shipping or 0
         if expected_total not in (None, total):
             return PriceChanged(total, order_lines)
-        # Prices include it: 19 % of a net price are 19 of 119 parts of the total.
+        # Prices include tax, so a rate of 19 % is 19/119 of the total.
         tax = None if terms.tax is None else round(total * 19 / 119)
         return Taken(order_lines, total, self.group.time, None, shipping, tax)
 
@@ -263,7 +265,7 @@ class InventoryModel(RuleBasedStateMachine):
 
 
 def _may_be_of(lines: list[tuple[str, int]], decision: Decision) -> bool:
-    """Whether an order of these lines can have got the decision."""
+    """Return whether a decision matches an order with these lines."""
     if isinstance(decision, OutOfStock):
         return {(each.item, each.wanted) for each in decision.shortages} <= {*lines}
     assert not isinstance(decision, Lapsed)
@@ -271,10 +273,10 @@ def _may_be_of(lines: list[tuple[str, int]], decision: Decision) -> bool:
 
 
 class InventoryModelTests(SynchronousTestCase):
-    """The inventory does what its model does."""
-
     def test_model(self) -> None:
-        """Items, decisions and changes are the model's; stock is conserved (S4, S7)."""
+        """Items, decisions and changes match the model, and stock is conserved (S4,
+        S7).
+        """
         run_state_machine_as_test(
             InventoryModel,
             settings=examples(60, stateful_step_count=40),

@@ -1,4 +1,4 @@
-"""A shard against a plain model of it, whatever is done in whatever order."""
+"""Compares a shard with a simple model under random command sequences."""
 
 from __future__ import annotations
 
@@ -58,12 +58,14 @@ QUANTITIES = st.integers(1, 3)
 KINDS = st.sampled_from(("t", "t", "s", "p", "l"))
 TOTALS = st.sampled_from((None, 100))
 SEEN = st.sampled_from((None, None, 0, 0, 1))
-"""How much older a cart is that a shopper has seen; None where no version is named."""
+"""The number of versions by which the customer's cart is outdated; None sends no
+version.
+"""
 
 
 @dataclass
 class UserModel:
-    """One user: the cart in order, orders by index, what keys came to."""
+    """The model of one user's cart, orders, idempotency keys and sessions."""
 
     name: str
     lines: dict[str, int] = field(default_factory=dict)
@@ -92,7 +94,7 @@ def order_id(index: int | None) -> str | None:
 
 
 def meaning(command: UserCommand) -> object:
-    """Return the call and its arguments alone, as what a key stands for."""
+    """Return the call name and arguments that are stored with a command's key."""
     match command:
         case AddToCart():
             return "add", command.item, command.quantity
@@ -105,7 +107,9 @@ def meaning(command: UserCommand) -> object:
 
 
 class ShardModel(RuleBasedStateMachine):
-    """Commands of two users; every answer and every read is the model's."""
+    """Applies random commands of two users, and compares results and reads with a
+    model.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -171,13 +175,13 @@ class ShardModel(RuleBasedStateMachine):
 
     @rule(choice=st.integers(0, 1000), kind=KINDS)
     def finish(self, choice: int, kind: str) -> None:
-        """Finish any order that was ever begun, perhaps again."""
+        """Finish a random order, which may be finished already."""
         if self.begun:
             self._finish(*self.begun[-1 - choice % len(self.begun)], kind)
 
     @rule(username=USERS, key=KEYS, kind=KINDS)
     def check_out(self, username: str, key: str | None, kind: str) -> None:
-        """Begin, finish, and ask again, as a caller does who lost the answer."""
+        """Begin and finish a checkout, then retry it as if the response was lost."""
         self.add(username, None, "A", 1, unknown=False)
         self.begin(username, key, None)
         if self.begun:
@@ -211,7 +215,7 @@ class ShardModel(RuleBasedStateMachine):
         seconds=st.sampled_from((0, 0, 0, KEY_SECONDS_MAX - 1, KEY_SECONDS_MAX)),
     )
     def repeat(self, choice: int, seconds: int) -> None:
-        """Send again what was sent lately, as a caller does who lost the answer."""
+        """Retry a recent command as if its response was lost."""
         if not self.sent:
             return
         self.group.time += seconds
@@ -345,10 +349,8 @@ class ShardModel(RuleBasedStateMachine):
 
 
 class ShardModelTests(SynchronousTestCase):
-    """A shard does what its model does."""
-
     def test_model(self) -> None:
-        """Every answer and read is the model's; a second replica is equal (S4, S6)."""
+        """Results match the model, and a replay gives equal tables (S4, S6)."""
         run_state_machine_as_test(
             ShardModel,
             settings=examples(60, stateful_step_count=40),

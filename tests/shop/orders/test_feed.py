@@ -1,4 +1,4 @@
-"""The feed of orders, read from shards whose replicas come and go."""
+"""Tests of reading the order feed while shards lose replicas or data."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from cartnet.shop.orders.shard_ids import ShardIds
 
 
 class Inventory:
-    """Has two places, both a shard's."""
+    """A fake inventory with two feed offsets, both of one shard."""
 
     async def call(self, call: str, args: dict[str, Any], **_: Any) -> bytes:
         part = {"group_id": "s", "place": 0, "after": 0, "through": 2}
@@ -23,9 +23,9 @@ class Inventory:
 
 
 class Shard:
-    """Its leader knows all of its events; which group it is some replicas do not yet.
+    """A fake shard whose leader has all events, and whose followers have none.
 
-    :ivar group_id: what the leader says.
+    :ivar group_id: The group id that the leader reports.
     """
 
     group_id = "s"
@@ -42,8 +42,6 @@ class Shard:
 
 
 class OrderFeedTests(SynchronousTestCase):
-    """Reads of what has become of orders."""
-
     def setUp(self) -> None:
         self.shard = Shard()
         ids = ShardIds({"s1": cast("Any", self.shard)})
@@ -53,14 +51,11 @@ class OrderFeedTests(SynchronousTestCase):
         return Deferred.fromCoroutine(self.feed.read(None, 10, 1.0))
 
     def test_new_replica(self) -> None:
-        """A replica with a new file does not make anybody believe that a cursor is
-        none."""
         events = self.successResultOf(self.read())
 
         self.assertEqual([event.cursor for event in events], ["f-1", "f-2"])
 
     def test_new_shard(self) -> None:
-        """Where a shard has lost all its files, and its orders, the feed goes on."""
         self.successResultOf(self.read())
         self.shard.group_id = "another"
 

@@ -1,4 +1,4 @@
-"""The feed's places, and how far its receivers are."""
+"""Tests of the order feed's offsets and of its subscribers' progress."""
 
 from __future__ import annotations
 
@@ -21,14 +21,11 @@ REPORTS = st.lists(
 
 
 class FeedTests(SynchronousTestCase):
-    """Which place each event gets."""
-
     @given(REPORTS, st.integers(1, 7))
     @examples(60)
     def test_each_once(self, reports: list[tuple[str, int]], limit: int) -> None:
-        """Every event gets one place, in its shard's order, however it is reported.
-
-        Whoever reads on from any place gets what comes next, and nothing twice.
+        """Reading from any offset returns the next events, whatever the order of the
+        reports.
         """
         group = inventory()
         expected: list[tuple[str, int]] = []
@@ -61,7 +58,6 @@ class FeedTests(SynchronousTestCase):
         )
 
     def test_receivers(self) -> None:
-        """A new receiver begins where the feed is, and never goes back."""
         group = inventory()
         group.do(PlaceEvents("s1", 5))
 
@@ -77,7 +73,6 @@ class FeedTests(SynchronousTestCase):
         )
 
     def test_kept(self) -> None:
-        """Receivers that the configuration has no more are forgotten."""
         group = inventory()
         for name in ("parcels", "books"):
             group.do(NoteReceiver(name))
@@ -88,7 +83,6 @@ class FeedTests(SynchronousTestCase):
 
 
 def test_shards_with_orders():
-    """A report without a name, as from an older release, leaves the known one."""
     log = inventory()
     log.do(PlaceEvents("one", 1))
     log.do(PlaceEvents("two", 1, "s2"))

@@ -19,29 +19,24 @@ LAMP = Item("LAMP", "Lamp", 4000, 9)
 
 
 def cart_of(quantity: int, terms: Terms = SENT, item: str = "LAMP") -> PricedCart:
-    """A cart with so many of one item, as its user sees it."""
+    """Return a priced cart with ``quantity`` units of one item."""
     lines = (CartLine(item, quantity),) if quantity else ()
     bare = msgspec.Raw(msgspec.json.encode(Cart(1, lines, None)))
     return priced(bare, {"LAMP": LAMP}, terms, versions.NEWEST)
 
 
 class ShippingTests(SynchronousTestCase):
-    """What it costs to send a cart."""
-
     def test_part_of_the_total(self) -> None:
-        """Shipping is in the total, and named; from an amount on it is free."""
         seen = [(cart.total, cart.shipping) for cart in map(cart_of, (1, 2, 3))]
 
         self.assertEqual(seen, [(4850, 850), (8850, 850), (12_000, 0)])
 
     def test_nothing_to_send(self) -> None:
-        """An empty cart costs nothing."""
         cart = cart_of(0)
 
         self.assertEqual((cart.total, cart.shipping), (0, None))
 
     def test_not_spoken_of(self) -> None:
-        """Where the shop says nothing of shipping, no cart does."""
         cart = msgspec.json.decode(msgspec.json.encode(cart_of(1, Terms())))
 
         self.assertEqual(cart["total"], 4000)
@@ -49,7 +44,7 @@ class ShippingTests(SynchronousTestCase):
 
 
 class OrderedTests(ShardTestCase):
-    """The total of a cart beside that of its order."""
+    """Compares a cart's total with the total of the resulting order."""
 
     @examples(20)
     @given(
@@ -60,7 +55,6 @@ class OrderedTests(ShardTestCase):
     def test_what_is_seen_is_paid(
         self, quantity: int, shipping: int | None, free_from: int | None
     ) -> None:
-        """Who expects the total of their cart gets the order for it, on all terms."""
         terms = Terms(shipping=shipping, shipping_free_from=free_from)
         self.shop.stop()
         self.shop = groups_fixture.Shop(terms=Shop(terms=terms)).open()

@@ -1,4 +1,4 @@
-"""The recorded currency, and which currency an order is shown in."""
+"""Tests of the recorded currency, and of the currency in which an order is shown."""
 
 from __future__ import annotations
 
