@@ -2,19 +2,19 @@
 
 Read in this order::
 
-    connection.py       one connection, in the reactor's hands
-    connections.py      those of a process, and the database's clock
-    transaction.py      a function whose reads are asked for as it needs them
-    dialect.py          the machines' SQL, as PostgreSQL takes it
-    schema.py           one schema a group, with the tables of its objects
-    objects.py          the objects of one transaction
-    locks.py            what a command may change, locked in one order
+    connection.py       a non-blocking connection, driven by the reactor
+    pool.py             the connection pool and the database's clock
+    transaction.py      runs synchronous code as a pipelined transaction
+    dialect.py          translates the state machines' SQL from SQLite's dialect
+    schema.py           creates and migrates one schema for each group
+    objects.py          reads and writes the objects of one transaction
+    locks.py            locks the rows that a command may change, in a fixed order
     restores.py         skips ids that a restored database may have handed out before
     heartbeat.py        a regular write, which shows whether the database is ready
-    command_runner.py   what a command does within its transaction
-    store.py            a group whose commands are transactions, whatever ends meanwhile
-    change_notifier.py  what other processes have changed
-    leadership.py       the one process that does what must not be done by several
-    bulk.py             whole tables at once, for a shop that moves in or out
+    command_runner.py   applies a command inside its transaction
+    store.py            the Store of one group, with retries and timeouts
+    change_notifier.py  LISTEN and NOTIFY between the shop's processes
+    leader_election.py  elects the process that runs the background jobs
+    bulk.py             reads and writes whole tables, for ``cartnet copy``
     gateway/            a stateless balancer in front of the database
 """

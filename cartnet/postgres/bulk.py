@@ -1,7 +1,7 @@
-"""Whole tables at once, in one transaction, for whoever moves a shop in or out.
+"""Reads and writes whole tables, to copy a shop into or out of PostgreSQL.
 
-Nobody sees any of it before it ends, a process that starts meanwhile included: the
-schemas that it is about to make are in the way until then.
+The whole copy is one transaction, so nobody sees a partial shop. A cartnet process that
+starts meanwhile blocks when it tries to create the same schemas.
 """
 
 from __future__ import annotations
@@ -26,27 +26,28 @@ _TYPES: Final = {"TEXT": "text", "BIGINT": "int8"}
 
 
 class Unusable(Exception):
-    """The database cannot do what it was asked for; the message is for a person."""
+    """The database cannot be used. The message is meant to be shown to the user."""
 
 
 @contextmanager
 def opened(target: str, *, writes: bool) -> Iterator[Database]:
-    """Connect for one transaction, which sees one moment; an error undoes it.
+    """Connect and run one repeatable-read transaction, rolling back on error.
 
-    :param target: a URL, as libpq takes it.
-    :raises Unusable: it is none, nobody answers there, or whatever the server says.
+    :param target: a libpq connection URL.
+    :raises DatabaseUnusable: if the URL is invalid, the server cannot be reached, or a
+        statement fails.
     """
     try:
         understood = conninfo_to_dict(target)
     except psycopg.ProgrammingError:
-        understood = {}  # The error may quote all of it, with the password.
+        understood = {}  # Hide the parser's error: it may quote the password.
     if not understood:
         raise Unusable("expected postgresql://USER@HOST:PORT/DATABASE")
     try:
         with psycopg.connect(
             target,
-            target_session_attrs="read-write",  # A standby may be behind.
-            prepare_threshold=None,  # There may be a pooler in between.
+            target_session_attrs="read-write",  # A standby may lag behind.
+            prepare_threshold=None,  # Prepared statements break behind a pooler.
             connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
             application_name="cartnet copy",
             client_encoding="UTF8",
@@ -59,26 +60,26 @@ def opened(target: str, *, writes: bool) -> Iterator[Database]:
 
 
 class Database:
-    """All groups' tables, in a transaction that has begun."""
+    """The tables of all groups, within an open transaction."""
 
     def __init__(self, connection: psycopg.Connection[Any]) -> None:
         self._connection = connection
 
     def groups(self) -> set[str]:
-        """The schemas that have tables, a shop's among them."""
+        """Return the names of all schemas that have tables, not only the shop's."""
         found = self._connection.execute("SELECT DISTINCT schemaname FROM pg_tables")
         return {name for (name,) in found.fetchall()}
 
     def shards(self) -> set[str]:
-        """Return the names of the shop's shards, whatever the configuration says."""
+        """Return the names of the shards that the database has."""
         return schema.shards(self._connection)
 
     def create(self, topology: Topology) -> None:
-        """Make the tables of all groups."""
+        """Create the tables of all groups."""
         schema.create(topology, self._connection)
 
     def in_use(self) -> bool:
-        """Whether a process of cartnet is connected."""
+        """Return whether a cartnet process is connected to this database."""
         others = (
             "SELECT count(*) FROM pg_stat_activity"
             " WHERE application_name = 'cartnet' AND datname = current_database()"
@@ -86,7 +87,7 @@ class Database:
         return _one(self._connection, others) > 0
 
     def now(self) -> int:
-        """The time by which all processes go, in Unix seconds."""
+        """Return the database's time, which all processes use, in Unix seconds."""
         now = "SELECT extract(epoch FROM clock_timestamp())::bigint"
         return _one(self._connection, now)
 
@@ -95,7 +96,7 @@ class Database:
 
 
 class GroupTables:
-    """One group's tables."""
+    """The tables of one group."""
 
     def __init__(self, connection: psycopg.Connection[Any], name: str) -> None:
         self._connection = connection
@@ -103,14 +104,14 @@ class GroupTables:
 
     @property
     def index(self) -> int:
-        """An index that none in the rows exceeds, nor any revision."""
-        # A sequence is no part of the transaction: it is where it is by now.
+        """An upper bound for every log index and revision in the group's rows."""
+        # Sequences are not transactional, so this may be ahead of the snapshot.
         drawn = f'SELECT last_value FROM "{self._name}".log_index'
         revision = f'SELECT revision FROM "{self._name}".counters'
         return max(_one(self._connection, drawn), _one(self._connection, revision))
 
     def go_on_behind(self, index: int) -> None:
-        """Have all that comes numbered above an index, revisions too."""
+        """Make future log indexes and revisions greater than ``index``."""
         _one(
             self._connection, f"""SELECT setval('"{self._name}".log_index', {index})"""
         )
@@ -119,18 +120,18 @@ class GroupTables:
         )
 
     def number_behind(self, number: int) -> None:
-        """Have the next order get the number behind one; these are the inventory's."""
+        """Give the next order ``number + 1``. Only valid for the inventory."""
         next_one = f"""setval('"{self._name}".order_number', {number + 1}, false)"""
         _one(self._connection, f"SELECT {next_one}")
 
     def read(self, table: Table) -> Generator[Row]:
-        """Give all rows of a table, in any order."""
+        """Yield all rows of a table, in no particular order."""
         with self._copy(table, "TO STDOUT") as copy:
             copy.set_types([_TYPES[each.type] for each in table.columns])
             yield from copy.rows()
 
     def write(self, table: Table, rows: Iterable[Row]) -> None:
-        """Put rows in place of what a table holds."""
+        """Replace the contents of a table with ``rows``."""
         self._connection.execute(f'DELETE FROM "{self._name}".{table.name}'.encode())
         with self._copy(table, "FROM STDIN") as copy:
             for row in rows:

@@ -1,4 +1,4 @@
-"""What other processes have changed, as far as the database passes it on."""
+"""Announces changes between the shop's processes with LISTEN and NOTIFY."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ _RETRY_AFTER_ERROR_SECONDS: Final = 60.0
 
 
 class News:
-    """Hears which groups others have changed, and tells them the same.
+    """Sends and receives notifications of which groups have changed.
 
-    That comes after a change, not in its transaction: those that notify commit one
-    after the other.
+    A notification is sent after the change has committed, not in its transaction,
+    because PostgreSQL serialises the commits of all transactions that notify.
     """
 
     def __init__(
@@ -41,7 +41,9 @@ class News:
         heard: Callable[[str], None],
         logger: Logger,
     ) -> None:
-        """:param heard: told each group's name."""
+        """:param on_change: called with the name of each group that another process has
+        changed.
+        """
         self._connections = connections
         self._clock = clock
         self._heard = heard
@@ -54,7 +56,7 @@ class News:
 
     @property
     def comes(self) -> bool:
-        """Whether changes are heard of as they happen."""
+        """Whether notifications arrive. If not, the caller has to poll."""
         return self._connection is not None and not self._connection.pooled
 
     def start(self) -> None:
@@ -97,21 +99,24 @@ class News:
             await connection.ended
         finally:
             self._connection = None
-            connection.close()  # Nobody else is to hear of it.
+            connection.close()  # Do not return a listening connection to the pool.
 
     def _take(self, names: str) -> None:
         for name in names.split():
             self._heard(name)
 
     def tell(self, name: str) -> None:
-        """Have others hear soon that a group was changed."""
+        """Schedule a notification to the other processes that a group has changed."""
         if self._connection is None:
             return
         self._changed.add(name)
         self._schedule()
 
     def _schedule(self) -> None:
-        """Send one notification at a time, as a pooler needs it."""
+        """Schedule the next notification, unless one is in flight.
+
+        A pooler needs each one to finish before the next is sent.
+        """
         if self._changed and not self._sending:
             self._sending = True
             self._clock.callLater(

@@ -1,7 +1,8 @@
-"""What a command does within its transaction, in its group and in the inventory.
+"""Applies a command inside its transaction.
 
-On replicas a checkout or a return is entries of two logs, and a coordinator passes on
-what one group has to say to the other. Here nobody ever sees either half done.
+On replicas, a checkout or a restock is a saga across the logs of a shard and the
+inventory. Here both groups' steps run in one transaction, so nobody sees them half
+done.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ if TYPE_CHECKING:
     from cartnet.shop.machines.commands import Command
     from cartnet.shop.machines.results import Answer
 
-# Whoever has counted on holds the row, so that places are committed in their order.
+# This locks the counter's row until the commit, so feed offsets commit in order.
 _COUNT_PLACES: Final = """
 INSERT INTO order_counts (id, numbers, places) VALUES (1, 0, 1)
 ON CONFLICT (id) DO UPDATE SET places = order_counts.places + 1
@@ -55,9 +56,9 @@ _encode = msgspec.json.encode
 
 @dataclass(frozen=True)
 class _Part:
-    """A group's part in a transaction.
+    """One group's state machine and objects within a transaction.
 
-    :ivar index: at which commands are applied.
+    :ivar index: the log index at which commands are applied.
     """
 
     machine: Machine
@@ -71,33 +72,34 @@ class _Part:
 
 
 class Applying:
-    """Does a group's commands."""
+    """Applies the commands of one group."""
 
     def __init__(
         self, group: topology.Group, inventory: topology.Group, terms: Terms
     ) -> None:
-        """
-        :param inventory: what a shard's checkouts are taken from.
-        :param terms: what each order is sold on.
+        """:param inventory: the group that allocates stock for a shard's checkouts.
+        :param terms: the terms of sale that are recorded in each order.
         """
         self._group = group
         self._machine = machine_for(group.kind)
         self._inventory = inventory
         self._stock = machine_for("inventory")
         self._terms = terms
-        # Never written again once the group has its id.
+        # A cache of each group's own row, which is constant once it has an id.
         self._found: dict[str, Group] = {}
 
     def apply(self, command: Any, now: int, transaction: Transaction) -> Answer:
-        """Do a command, and what follows from it at once.
+        """Apply a command, including the inventory's part of a checkout or restock.
 
-        :raises Refused: nothing is to be done.
-        :raises cartnet.postgres.restores.UncheckedServer: nothing was done yet.
+        :raises Refused: if the transaction must be rolled back.
+        :raises cartnet.postgres.restores.UncheckedServer: if the database may have been
+            restored. Nothing has been changed.
         """
         founds = isinstance(command, Found | NoteAhead)
         objects = self._objects(transaction, self._group, now, founds=founds)
         lock(objects, command)
-        # Behind the lock: of one user's commands the later one has the higher index.
+        # Take the index after the lock, so that a user's later command gets a higher
+        # one.
         drawn = restores.draw_index(
             objects.cursor, self._group.name, self._inventory.name
         )
@@ -110,7 +112,7 @@ class Applying:
             answer = self._settle(answer, part, transaction)
         objects.flush()
         last = objects.get(LastOrder, 1)
-        if last is not None and last.events == NEXT:  # No command has two events.
+        if last is not None and last.events == NEXT:  # A command has at most one event.
             feed = GroupCursor(transaction, self._inventory.name)
             feed.execute(_COUNT_PLACES)
             feed.execute(_PLACE.format(self._group.name), (group_id(objects),))
@@ -122,16 +124,16 @@ class Applying:
         shard: _Part,
         transaction: Transaction,
     ) -> Answer:
-        """Do the inventory's part, and end what the shard has begun."""
+        """Apply the inventory's step, then finish the shard's checkout or restock."""
         stock = self._objects(transaction, self._inventory, shard.now)
         inventory = _Part(self._stock, stock, shard.index, shard.now)
         if isinstance(begun, CheckoutBegun):
             answer = self._check_out(begun, shard, inventory)
         else:
             answer = _take_back(begun, shard, inventory)
-        # The inventory's come last: everybody waits for the catalogue's revision.
+        # Write the inventory's rows last, since they lock the shared revision counter.
         shard.objects.flush()
-        if not isinstance(answer, Refusal):  # Nobody will ask again for the reason.
+        if not isinstance(answer, Refusal):  # No retry can follow, so skip the record.
             stock.flush()
         return answer
 
@@ -151,7 +153,7 @@ class Applying:
         return shard.apply(messages.finishing(begun, decision, self._terms))
 
     def objects(self, transaction: Transaction, now: int) -> Objects:
-        """The group's objects as a transaction begins."""
+        """Return the group's objects for a new transaction."""
         return self._objects(transaction, self._group, now)
 
     def _objects(

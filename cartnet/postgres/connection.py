@@ -1,7 +1,7 @@
-"""One connection to the database, read and written by the reactor.
+"""A non-blocking database connection, driven by the reactor.
 
-psycopg makes it, and speaks the protocol. Statements go in its pipeline mode: those
-that are asked together share one way there and one back.
+psycopg opens the connection, and libpq implements the protocol. Statements are sent in
+pipeline mode, so a batch of them costs one round trip.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     import psycopg
 
 Statement = tuple[bytes, tuple[Any, ...]]
-"""SQL, and its parameters: integers, texts, None, and lists of these."""
+"""SQL and its parameters, which are integers, strings, None or lists of these."""
 
 Rows = list[tuple[Any, ...]]
 
@@ -34,18 +34,18 @@ BACKEND_PID: Final = b"SELECT pg_backend_pid()"
 
 _LOADERS: Final[dict[int, Callable[[bytes], Any]]] = {
     20: int,  # bigint
-    23: int,  # integer: what a written number is
+    23: int,  # integer: the type of a numeric literal
     701: float,  # double precision
-    1700: int,  # numeric: what a sum of bigints is
+    1700: int,  # numeric: the type of a sum of bigints
 }
-"""What makes values of a column's type; all others are text."""
+"""Converters for column values, by type OID. All other types are read as text."""
 
 
 class Lost(Exception):
-    """The connection has ended, or there is none to be had.
+    """The connection was lost, or could not be opened.
 
-    :ivar unknown: whether that was while a transaction ended, so that nobody knows
-        whether it has.
+    :ivar outcome_unknown: whether it was lost during a commit, so that the transaction
+        may or may not have taken effect.
     """
 
     def __init__(self, why: str = "", *, unknown: bool = False) -> None:
@@ -54,15 +54,15 @@ class Lost(Exception):
 
 
 class ReadOnly(Lost):
-    """The server answers, but takes no writes."""
+    """The server responds, but does not accept writes."""
 
 
 @dataclass(eq=False)
 class _Question:
-    """Statements that were sent together.
+    """Statements that were sent together, and their results so far.
 
-    :ivar expected: of what results are still to come: None for a statement's rows, or
-        the SQL that is being prepared.
+    :ivar expected: one entry for each outstanding result: the SQL of a statement that
+        is being prepared, or None for a statement that is being executed.
     """
 
     answered: Deferred[list[Rows]] = field(default_factory=Deferred)
@@ -73,23 +73,24 @@ class _Question:
 
 @implementer(IReadWriteDescriptor)
 class Connection:
-    """A connection whose questions are answered in their order.
+    """A pipelined connection, which returns results in the order of the requests.
 
-    :ivar open: whether it can be used.
-    :ivar ended: fires once it cannot.
-    :ivar heard: told what others notify of, once it listens.
+    :ivar is_open: whether the connection can still be used.
+    :ivar closed: fires when the connection is closed or lost.
+    :ivar on_notification: called with the payload of each ``NOTIFY`` from another
+        process.
     :ivar pooled: whether a pooler such as PgBouncer is in between, which may give each
-        transaction to another server session. Nothing may then be left in a session:
-        no prepared statement, setting, lock or ``LISTEN``.
-    :ivar server_version: such as 150004 for 15.4.
+        transaction to another server session. Nothing may then be left in a session: no
+        prepared statement, setting, lock or ``LISTEN``.
+    :ivar server_version: the server's version, such as 150004 for 15.4.
     """
 
     def __init__(self, reactor: Any, connection: psycopg.Connection[Any]) -> None:
         self._reactor = reactor
         self._connection = connection
         self._pgconn = connection.pgconn
-        # libpq closes its own where the connection breaks, and another thread may have
-        # the same number a moment later.
+        # Keep a duplicate: libpq closes its descriptor when the connection breaks, and
+        # another thread may be given the same number a moment later.
         self._descriptor = os.dup(connection.fileno())
         self._prepared: dict[bytes, bytes] = {}
         self._names = 0
@@ -98,23 +99,23 @@ class Connection:
         self.ended: Deferred[None] = Deferred()
         self.heard: Callable[[str], None] | None = None
         self.open = True
-        self.pooled = True  # Until `detect_pooler` knows better.
+        self.pooled = True  # The safe default, until `detect_pooler` has run.
         self.server_version = self._pgconn.server_version
         self._pgconn.nonblocking = 1
         self._pgconn.enter_pipeline_mode()
         reactor.addReader(self)
 
     async def detect_pooler(self) -> None:
-        """Set :attr:`pooled`. A pooler announces a process id that it has made up."""
+        """Set :attr:`pooled`. A pooler gives itself away by announcing a fake pid."""
         announced = self._pgconn.backend_pid
         (((actual,),),) = await self.ask([(BACKEND_PID, ())])
         self.pooled = actual != announced
 
     def ask(self, statements: Sequence[Statement]) -> Deferred[list[Rows]]:
-        """Send statements; fire with the rows of each.
+        """Send statements in one round trip, and fire with the rows of each.
 
-        Fails with psycopg's error of the first that fails, and those behind it are not
-        done; or with :class:`Lost`.
+        If a statement fails, the later ones are skipped and the result fails with
+        psycopg's error. If the connection is lost, it fails with :class:`DatabaseLost`.
         """
         question = _Question()
         if not self.open:
@@ -158,7 +159,7 @@ class Connection:
             await asked
 
     def close(self) -> None:
-        """End it; the database undoes a transaction that has not ended."""
+        """Close the connection. The server rolls back any open transaction."""
         self._end("it was closed")
 
     def _end(self, why: str) -> None:
@@ -174,7 +175,7 @@ class Connection:
             question.answered.errback(Failure(Lost(why)))
         self.ended.callback(None)
 
-    # --- what the reactor calls ------------------------------------------------------
+    # --- IReadWriteDescriptor --------------------------------------------------------
 
     def fileno(self) -> int:
         return self._descriptor
@@ -186,7 +187,7 @@ class Connection:
         self._end(reason.getErrorMessage())
 
     def doWrite(self) -> None:  # noqa: N802
-        """Send what the socket has not taken yet."""
+        """Flush buffered output, and wait for the socket if some remains."""
         try:
             unsent = bool(self._pgconn.flush())
         except OperationalError as error:
@@ -198,7 +199,7 @@ class Connection:
             change(self)
 
     def doRead(self) -> None:  # noqa: N802
-        """Take what has come, and pass on what is complete."""
+        """Read from the socket, and deliver completed batches and notifications."""
         try:
             self._pgconn.consume_input()
             while self._questions and not self._pgconn.is_busy():
@@ -224,7 +225,7 @@ class Connection:
             return
         if status == pq.ExecStatus.FATAL_ERROR:
             severity = result.error_field(pq.DiagnosticField.SEVERITY_NONLOCALIZED)
-            if severity != b"ERROR":  # It ends the connection, at any moment.
+            if severity != b"ERROR":  # FATAL or PANIC: the server is closing.
                 raise OperationalError(result.get_error_message())
             question.error = _error(result)
         preparing = question.expected.popleft()
@@ -242,13 +243,13 @@ def _dumped(value: Any) -> bytes | None:
     if isinstance(value, list):
         return f"{{{','.join(map(_element, value))}}}".encode()
     text = str(value).encode()
-    # It would end there for the database.
+    # PostgreSQL would silently truncate the text at a NUL.
     assert b"\0" not in text, "a text has no NUL"
     return text
 
 
 def _element(value: str | int | None) -> str:
-    """One value of an array, as PostgreSQL writes these."""
+    """Format one element of a PostgreSQL array literal."""
     if not isinstance(value, str):
         return "NULL" if value is None else str(value)
     assert "\0" not in value, "a text has no NUL"

@@ -1,4 +1,4 @@
-"""The connections that a process has to the database, and its clock."""
+"""The connection pool of a process, and the database's clock."""
 
 from __future__ import annotations
 
@@ -26,36 +26,38 @@ _CLOCK: Final = b"SELECT extract(epoch FROM clock_timestamp())::float8"
 
 
 class Connections:
-    """Hands out connections, each to one user at a time.
+    """Lends connections to jobs, with separate limits for readers and writers.
 
-    :ivar reachable: whether the database has answered last time.
-    :ivar trouble: why it takes no writes, according to the heartbeat, or None.
+    :ivar reachable: whether the most recent query reached the database.
+    :ivar not_ready_reason: why the database does not accept writes, or None if it does.
+        The heartbeat keeps it up to date.
     """
 
     def __init__(
         self, reactor: Any, in_thread: Callable[..., Deferred[Any]], target: str
     ) -> None:
-        """:param target: a URL, as libpq takes it."""
+        """:param target: a libpq connection URL."""
         self._reactor = reactor
         self._in_thread = in_thread
         self._target = target
         self._began = 0.0
         self._stopped = False
-        # Who writes may wait for others, or for a standby: reads go on meanwhile.
+        # Keyed by whether the job writes. Writers may wait for locks or for a standby,
+        # and must not hold up readers.
         self._turns = {
             True: DeferredSemaphore(DATABASE_WRITERS_MAX),
             False: DeferredSemaphore(DATABASE_READERS_MAX),
         }
         for turns in self._turns.values():
             for _ in range(turns.limit):
-                turns.acquire()  # Until it is prepared, whoever asks waits.
+                turns.acquire()  # Block all jobs until `prepare` has run.
         self._idle: list[Connection] = []
         self._lent: set[Connection] = set()
         self.reachable = False
         self.trouble: str | None = None
 
     async def prepare(self, job: Callable[[psycopg.Connection[Any]], None]) -> None:
-        """Do what comes before all else, in a thread, on a connection of its own."""
+        """Run a blocking set-up job in a thread, then open the pool to other jobs."""
 
         def do() -> float:
             with self._connect() as connection:
@@ -73,7 +75,7 @@ class Connections:
                 turns.release()
 
     async def look_at_clock(self, connection: Connection) -> None:
-        """Learn the database's time: by it all processes go, whatever theirs is."""
+        """Read the database's clock, which all processes use instead of their own."""
         ((seconds,),) = (await connection.ask([(_CLOCK, ())]))[0]
         self._set_clock(seconds)
 
@@ -85,7 +87,7 @@ class Connections:
         return int(self._began + self._reactor.seconds())
 
     def stop(self) -> None:
-        """Close all connections, whatever is in hand, and let nobody wait."""
+        """Close all connections, even those in use, and fail the waiting jobs."""
         self._stopped = True
         for turns in self._turns.values():
             for waiting in list(turns.waiting):
@@ -94,12 +96,12 @@ class Connections:
             connection.close()
 
     async def use(self, job: Job[T], *, writes: bool) -> T:
-        """Lend ``job`` a connection, once it is its turn.
+        """Wait for a free reader or writer slot, then run ``job`` on a connection.
 
-        Whoever gives up on a job that has begun leaves it to its end, and the turn with
-        it. So the database has no more to do than it was meant to.
+        If the caller cancels after the job has started, the job still runs to its end
+        and keeps its slot. This keeps the load on the database within the limits.
 
-        :raises Lost: there is none to be had.
+        :raises DatabaseLost: if no connection can be opened.
         """
         turns = self._turns[writes]
         try:
@@ -119,9 +121,11 @@ class Connections:
         return await done
 
     async def lend(self, job: Job[T]) -> T:
-        """Lend ``job`` a connection that is in no transaction, and take it back so.
+        """Run ``job`` on a connection at once, without taking a slot.
 
-        :raises Lost: there is none to be had.
+        The job gets an idle connection and must not leave a transaction open on it.
+
+        :raises DatabaseLost: if no connection can be opened.
         """
         connection = await self._one()
         self._lent.add(connection)
@@ -137,7 +141,7 @@ class Connections:
             if idle.open:
                 return idle
         try:
-            # To look a name up takes a thread, and so does psycopg until it is there.
+            # Name resolution and psycopg's connect both block, so use a thread.
             made = await self._in_thread(self._connect)
         except psycopg.OperationalError as error:
             # Only libpq's message tells why it rejected a host.
@@ -149,7 +153,7 @@ class Connections:
         return await self._set_up(Connection(self._reactor, made))
 
     async def _set_up(self, connection: Connection) -> Connection:
-        """Ask from the reactor: a pooler can keep a query waiting for minutes."""
+        """Set up without a thread, since a pooler can stall a query for minutes."""
         self._lent.add(connection)
         try:
             await connection.detect_pooler()
@@ -165,15 +169,15 @@ class Connections:
     def _connect(self) -> psycopg.Connection[Any]:
         return psycopg.connect(
             self._target,
-            target_session_attrs="read-write",  # Of several hosts the one that leads.
-            autocommit=True,  # Jobs say themselves where a transaction begins.
-            prepare_threshold=None,  # There may be a pooler in between.
+            target_session_attrs="read-write",  # Of several hosts, pick the primary.
+            autocommit=True,  # Jobs send BEGIN themselves.
+            prepare_threshold=None,  # Prepared statements break behind a pooler.
             connect_timeout=DATABASE_CONNECT_SECONDS_MAX,
-            # A host that has vanished must not keep a connection.
+            # Notice quickly when the server's host has vanished.
             tcp_user_timeout=1_000 * DATABASE_SILENCE_SECONDS_MAX,
             keepalives_idle=1,
             keepalives_interval=1,
             keepalives_count=DATABASE_SILENCE_SECONDS_MAX,
             application_name="cartnet",
-            client_encoding="UTF8",  # Whatever the database calls its own.
+            client_encoding="UTF8",  # Regardless of the database's own encoding.
         )

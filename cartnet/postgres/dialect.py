@@ -1,4 +1,4 @@
-"""The machines' SQL, which is SQLite's, as PostgreSQL takes it."""
+"""Translates the state machines' SQL from SQLite's dialect to PostgreSQL's."""
 
 from __future__ import annotations
 
@@ -34,15 +34,18 @@ _COMPARED: Final = re.compile(
     rf"|(?:(?<= [<>] )|(?<= [<>]= )|(?<=MIN\()|(?<=MAX\()){_TEXT}"
     r"|(?:(?<=LOWER\()|(?<=UPPER\())[\w.?]+"
 )
-"""Text whose order or case matters. Equality is the same in all of a database's
-possible collations, and must stay as written to use an index."""
+"""Matches text whose order or case matters.
+
+Equality tests are left alone: they give the same result in every collation, and adding
+one would stop them from using an index.
+"""
 
 
 @lru_cache(1_000)
 def translated(sql: str, schema: str) -> bytes:
-    """Number the parameters, and give each table its schema.
+    """Number the parameters, and qualify each table with its schema.
 
-    Columns are named, since a later release may add some.
+    ``SELECT *`` is expanded to the known columns, since a later release may add more.
     """
     sql = _ALL.sub(_named, _bytewise(sql))
     named = _TABLE.sub(rf'\1 "{schema}".\2', sql)
@@ -66,7 +69,7 @@ def _named(found: re.Match[str]) -> str:
 
 
 class GroupCursor:
-    """A cursor over the tables of one group, within a transaction."""
+    """A DB-API style cursor over the tables of one group, within a transaction."""
 
     def __init__(self, transaction: Transaction, schema: str) -> None:
         self._transaction = transaction
@@ -75,7 +78,7 @@ class GroupCursor:
         self._fetched = 0
 
     def execute(self, sql: str, parameters: Iterable[Any] = ()) -> None:
-        """Ask a statement; it is sent once somebody fetches its rows, or later ones."""
+        """Queue a statement. It is sent when its rows, or later ones, are fetched."""
         asked = translated(sql, self._schema)
         self._statement = self._transaction.ask(asked, tuple(parameters))
         self._fetched = 0
@@ -85,16 +88,16 @@ class GroupCursor:
             self.execute(sql, each)
 
     def ask(self, sql: str, parameters: Iterable[Any] = ()) -> Callable[[], list[Any]]:
-        """Ask a statement; return what fetches its rows.
+        """Queue a statement, and return a function that fetches its rows.
 
-        All that is asked by then shares one way there and back.
+        All statements that are queued before that fetch share one round trip.
         """
         asked = translated(sql, self._schema)
         statement = self._transaction.ask(asked, tuple(parameters))
         return lambda: self._transaction.rows(statement)
 
     def draw(self, sequence: str) -> Callable[[], int]:
-        """Ask for a sequence's next number; return what fetches it."""
+        """Queue a ``nextval`` call, and return a function that fetches the number."""
         rows = self.ask(f"""SELECT nextval('"{self._schema}".{sequence}')""")
         return lambda: int(rows()[0][0])
 

@@ -43,10 +43,11 @@ async def beat(topology: Topology, logger: Logger, connection: Connection) -> No
 
 
 class Heartbeat:
-    """Keeps ``Connections.trouble`` up to date.
+    """Keeps the pool's ``not_ready_reason`` up to date.
 
-    Reads cannot show that a database is read-only or waits for a standby. ``/readyz``
-    publishes the trouble, so the server's own message goes only to the log.
+    Reads cannot show that a database is read-only or is waiting for a standby, so this
+    writes. ``/readyz`` publishes the reason, so the server's own error message goes
+    only to the log.
     """
 
     def __init__(
@@ -64,7 +65,7 @@ class Heartbeat:
         self._deadline: IDelayedCall | None = None
 
     def start(self) -> Deferred[None]:
-        """Begin; the result fails if the heartbeat ends on an unexpected error."""
+        """Start the heartbeat. The result fails if an unexpected error ends it."""
         self._running = Deferred.fromCoroutine(self._run())
         return self._running.addErrback(lambda failure: failure.trap(CancelledError))
 
@@ -80,7 +81,7 @@ class Heartbeat:
                     STALLED_SECONDS, self._report, _STALLED
                 )
             try:
-                # It takes no writer's turn: a busy process is still ready.
+                # Bypass the limit on writers: a busy process is still ready.
                 await self._connections.lend(self._beat)
             except (errors.LockNotAvailable, errors.DeadlockDetected):
                 pass  # Another process's commit is waiting. The deadline keeps running.

@@ -1,4 +1,4 @@
-"""One process at a time that does what must not be done by several at once."""
+"""Elects the one process that runs mail, webhooks and scheduled backups."""
 
 from __future__ import annotations
 
@@ -23,10 +23,13 @@ if TYPE_CHECKING:
     from cartnet.postgres.connections import Connections
 
 _KEY: Final = int.from_bytes(b"cartnet")
-"""What the lock is known by, among others in the same database."""
+"""The id of the advisory lock, chosen not to clash with other applications."""
 
 _IDLE_SECONDS: Final = 2 * DATABASE_SILENCE_SECONDS_MAX
-"""A host that has vanished keeps the lock this long. It stops leading sooner."""
+"""The server releases the lock of a silent leader after this long.
+
+The leader steps down sooner than that, so two processes never lead at once.
+"""
 
 _TRY_IN_SESSION: Final = (
     (f"SET idle_session_timeout = '{_IDLE_SECONDS}s'".encode(), ()),
@@ -45,9 +48,10 @@ _IDLE_SESSION_TIMEOUT_SINCE: Final = 14_00_00
 
 
 class Leadership:
-    """Has this process lead while it holds a lock that belongs to its connection.
+    """Makes this process the leader for as long as it holds an advisory lock.
 
-    The lock is free once that ends, whatever ends it, and another process gets it.
+    The lock belongs to a connection. When that closes for any reason, another process
+    can take over.
     """
 
     def __init__(
@@ -58,7 +62,9 @@ class Leadership:
         ended: Callable[[], None],
         logger: Logger,
     ) -> None:
-        """:param ended: called once for each ``began``, also where this is stopped."""
+        """:param on_step_down: called once after each ``on_elected``, even when this is
+        stopped.
+        """
         self._connections = connections
         self._clock = clock
         self._began = began
@@ -68,12 +74,12 @@ class Leadership:
         self._standing: Deferred[None] | None = None
 
     def start(self) -> None:
-        """Stand for it from now on."""
+        """Start competing for the lock."""
         self._standing = Deferred.fromCoroutine(self._stand())
         self._standing.addErrback(lambda failure: failure.trap(CancelledError))
 
     def stop(self) -> None:
-        """Leave it to others."""
+        """Stop competing, and release the lock if this process holds it."""
         if self._standing is not None:
             self._standing.cancel()
 
@@ -83,7 +89,7 @@ class Leadership:
                 await self._connections.lend(self._lead)
             except (Lost, NoAnswer, Error) as error:
                 self._report(error)
-            # Others are sooner.
+            # Wait longer than the others do, so that one of them takes over.
             await deferLater(self._clock, 2 * DATABASE_LEADER_SECONDS)
 
     def _report(self, error: Exception) -> None:
@@ -113,11 +119,12 @@ class Leadership:
 
 
 async def _try_lock(connection: Connection) -> bool:
-    """Take the lock if it is free, and return whether it was.
+    """Try to take the lock, and return whether that succeeded.
 
-    The session holds it where possible, since administrators watch for long
-    transactions. But a pooler shares sessions, and PostgreSQL 13 cannot time an idle
-    one out. There an open transaction holds the lock. Both kinds exclude each other.
+    A session-level lock is preferred, since administrators monitor long transactions.
+    But a pooler shares sessions, and PostgreSQL 13 cannot time out an idle one. In
+    those cases an open transaction holds the lock. The two kinds of lock exclude each
+    other.
     """
     in_session = (
         not connection.pooled

@@ -1,4 +1,4 @@
-"""The objects of one transaction, and how they get into the tables."""
+"""Reads and writes a group's objects within one transaction."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _COUNT: Final = "UPDATE counters SET revision = revision + 1"
 _COUNTED: Final = "(SELECT revision FROM counters)"
 
 NEXT: Final = 2**63 - 1
-"""Stands for the number of an event that is being written: the database counts it."""
+"""A placeholder for a new event's number, which the database fills in on insert."""
 
 _NUMBERED: Final = f"CASE {{}} WHEN {NEXT} THEN {_COUNTED} ELSE {{}} END"
 
@@ -42,18 +42,21 @@ _COLUMNS: Final = {
     LAYOUTS[OrderEvent].table: ("number", _NUMBERED.format(*2 * ["number"])),
     LAYOUTS[Payment].table: ("event", _NUMBERED.format(*2 * ["event"])),
 }
-"""What has been counted when a row is written: the catalogue's revisions, and the
-events of a shard's orders."""
+"""For each table, the column that takes its value from the group's counter.
+
+The counter numbers the catalogue's revisions, or the events of a shard's orders.
+"""
 
 _NOT_WRITTEN: Final = (LastOrder, OrderCounts)
-"""These would be in the way of each other: the database counts on without them."""
+"""These rows would serialise all transactions, so sequences and counters replace them.
+"""
 
 
 class Objects(Tables):
-    """What one transaction knows of a group's objects.
+    """A group's objects, as read and changed by one transaction.
 
-    :param group: what is known of the group itself: with a time that no command is
-        stamped later than, or each would write that row.
+    :param group: the group's own row. Its time must not be earlier than any command's
+        timestamp, or every command would update that row.
     """
 
     cursor: GroupCursor
@@ -64,8 +67,7 @@ class Objects(Tables):
 
     @override
     def search(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
-        """Read the lines of all that is found at once: each read is a way there and
-        back."""
+        """Search, and fetch the lines of all results in one round trip."""
         layout = LAYOUTS[kind]
         if layout.lines is None or len(layout.table.key) > 1:
             return super().search(kind, condition, *parameters)
@@ -90,12 +92,12 @@ class Objects(Tables):
         for each in tables:
             if keys := list(map(each.table.key_of, each.removed)):
                 cursor.executemany(each.table.delete(), keys)
-        # Had another transaction the same row to add, one of the two fails: it is done
-        # again, and finds it.
+        # If two transactions insert the same row, one of them fails. It is retried, and
+        # then finds the row.
         written = [(t.table, _insert(t.table), t.added) for t in tables if t.added]
         written += [(t.table, _upsert(t.table), t.updated) for t in tables if t.updated]
-        # All is locked in one order, and the counter at the end. Whoever has counted on
-        # holds that row, so that what was counted is committed in its order.
+        # Rows are locked in a fixed order, with the counter last. The counter stays
+        # locked until the commit, so counted rows commit in the order of their numbers.
         written.sort(key=lambda each: each[0] in _COLUMNS)
         counts = False
         for table, sql, found in written:
@@ -107,7 +109,7 @@ class Objects(Tables):
 
 @cache
 def _find_lines(layout: Layout) -> str:
-    """The statement that reads the lines of many keys."""
+    """Return the SQL that reads the lines of several objects by their keys."""
     assert layout.lines is not None
     (key,) = layout.table.key
     columns = layout.lines.columns
@@ -131,7 +133,7 @@ def _upsert(table: Table) -> str:
 
 
 def _rows(table: Table) -> str:
-    """Rows whose columns the parameters are, however many."""
+    """Return a SELECT of any number of rows, given one array parameter per column."""
     names = ", ".join(each.name for each in table.columns)
     column, counted = _COLUMNS.get(table, ("", ""))
     values = ", ".join(

@@ -37,8 +37,10 @@ QUICK_RESTART_SECONDS: Final = 600
 """A clean restart skips no order numbers if the shop ran until this recently."""
 
 _FEED_EPOCH: Final = 1_767_225_600
-"""The start of 2026. Feed positions count from here, to fit the 18 digits that release
-0.5.0 reads."""
+"""The start of 2026, from which feed offsets are counted.
+
+Counting from 1970 would exceed the 18 digits that release 0.5.0 reads.
+"""
 
 _NOW: Final = "date_part('epoch', clock_timestamp())"
 _STARTED: Final = "pg_postmaster_start_time()"
@@ -81,7 +83,7 @@ def _mark_checked(inventory: str) -> str:
 
 
 def draw_index(cursor: GroupCursor, group: str, inventory: str) -> Callable[[], int]:
-    """Ask for a group's next log index, and return a function that fetches it.
+    """Queue a query for a group's next log index, and return a function to fetch it.
 
     That function raises :class:`UncheckedServer` if the index may have been used
     before. Each transaction checks for itself, because a connection can outlive a
@@ -101,9 +103,9 @@ def draw_index(cursor: GroupCursor, group: str, inventory: str) -> Callable[[], 
 
 
 def check(topology: Topology, transaction: Transaction) -> int:
-    """Record a heartbeat, and skip ahead if the server is unchecked.
+    """Record a heartbeat, and advance the counters if the server is unchecked.
 
-    :return: how many order numbers were skipped.
+    :return: the count of order numbers that were skipped.
     """
     name = topology.inventory.name
     inventory = GroupCursor(transaction, name)
@@ -123,7 +125,7 @@ def check(topology: Topology, transaction: Transaction) -> int:
     _skip_revisions(inventory, int(now))
     _skip_feed_positions(inventory, int(now))
     inventory.execute(_mark_checked(name))
-    # People read order numbers, so these skip only if something points to a loss.
+    # Customers see order numbers, so skip them only if there are signs of a loss.
     if seen_at is None or (same_file and now - seen_at <= QUICK_RESTART_SECONDS):
         return 0
     return _skip_order_numbers(inventory, name, max(0, int(now) - seen_at))
@@ -143,7 +145,7 @@ def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
 
 
 def _skip_revisions(inventory: GroupCursor, now: int) -> None:
-    """Make everyone who follows the catalogue load all of it again."""
+    """Advance all item revisions, so that every subscriber reloads the catalogue."""
     inventory.execute("SELECT item FROM items ORDER BY item FOR UPDATE")
     inventory.execute(
         "UPDATE counters SET revision = GREATEST(revision + ?, ?)",
@@ -153,7 +155,7 @@ def _skip_revisions(inventory: GroupCursor, now: int) -> None:
 
 
 def _skip_feed_positions(inventory: GroupCursor, now: int) -> None:
-    """Make a cursor of a lost event continue with the next new event.
+    """Advance the feed, so that a cursor into the lost events still gets all new ones.
 
     The gap is a multiple of ``ENTRIES_LOST_MAX``, as after ``cartnet recover``.
     """

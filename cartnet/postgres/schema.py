@@ -1,4 +1,4 @@
-"""One schema a group, named as it is, with the tables of its objects."""
+"""Creates and migrates the tables. Each group has a schema with the group's name."""
 
 from __future__ import annotations
 
@@ -25,29 +25,31 @@ _TYPES: Final = {"TEXT": "text", "BIGINT": "bigint"}
 
 
 class OtherShards(Exception):
-    """The database's shop has other shards than the configuration."""
+    """The shards in the database differ from those in the configuration."""
 
 
 def create(topology: groups.Topology, connection: Connection[Any]) -> None:
-    """Make the tables of all groups as this release has them.
+    """Create the tables of all groups, or migrate them to this release's version.
 
-    Nothing is done twice: not every database takes back what was made in a transaction
-    that fails. Processes of the release before go on meanwhile, since they name the
+    Every statement is idempotent, because not every compatible database rolls back DDL.
+    Processes of the previous release keep running meanwhile, since they name only the
     columns that they know.
 
-    :raises OtherShards: customers of some could not be served, or not by all.
+    :raises ShardMismatch: if the configuration has other shards than the database. Some
+        customers could then not be served, or not by every process.
     """
     cursor = connection.cursor()
     if _version(connection, topology.inventory):
         _check_shards(topology, connection)
-    # The inventory's are the last ones: where they are, the shop has all its shards.
+    # Create the inventory last, so that its presence implies that all shards exist.
     for group in (topology.balancers, *topology.shards, topology.inventory):
         version = _version(connection, group)
         if version >= versions.NEWEST:
             continue
         statements = [each.encode() for each in _statements(group, version)]
-        # A table that has rows is changed step by step: others wait for one at a time.
-        # Each step sets its own timeouts, since a pooler keeps none for the session.
+        # Migrate in one transaction per statement, so that others wait for only one
+        # table at a time. Each sets its own timeouts, since a pooler keeps none for the
+        # session.
         steps = [[set_timeouts(local=True), each] for each in statements]
         for step in steps if version else [statements]:
             with connection.transaction():
@@ -76,7 +78,7 @@ def _check_shards(topology: groups.Topology, connection: Connection[Any]) -> Non
 
 
 def _version(connection: Connection[Any], group: groups.Group) -> int:
-    """Return that of a group's tables; 0 where they are not all there."""
+    """Return the format version of a group's tables, or 0 if they are incomplete."""
     cursor = connection.cursor()
     cursor.execute(
         "SELECT 1 FROM information_schema.tables"
@@ -91,7 +93,7 @@ def _version(connection: Connection[Any], group: groups.Group) -> int:
 
 
 def _statements(group: groups.Group, version: int) -> Iterator[str]:
-    """Make what a group's tables lack, whatever of it is there."""
+    """Yield the idempotent statements that bring a group's tables up to date."""
     schema = f'"{group.name}"'
     kinds = [LAYOUTS[kind] for kind in machine_for(group.kind).kinds]
     tables = [table for each in kinds for table in (each.table, each.lines) if table]
@@ -114,7 +116,7 @@ def _statements(group: groups.Group, version: int) -> Iterator[str]:
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
     if group.kind == "inventory":
         yield from restores.definitions(group.name, new=not version)
-    # The last one: where it is, all is.
+    # Write the version last, since it marks the schema as complete.
     row = replace(Group(), version=versions.NEWEST)
     yield (
         f"INSERT INTO {schema}.machine (id, log_time, version, ahead)"
@@ -131,7 +133,7 @@ def _made(schema: str, table: Table) -> str:
 
 
 def _widened(schema: str, table: Table, version: int) -> Iterator[str]:
-    """Add the columns that came later than a version."""
+    """Yield the statements that add the columns introduced after ``version``."""
     for column in table.columns:
         if column.since > version:
             yield (
@@ -141,7 +143,7 @@ def _widened(schema: str, table: Table, version: int) -> Iterator[str]:
 
 
 def _defined(column: Column) -> str:
-    """Who does not know a later column leaves it out, and it has its default."""
+    """Return a column's definition. Newer columns get a default for older releases."""
     parts = [column.name, _TYPES[column.type]]
     if column.required:
         parts.append("NOT NULL")

@@ -1,4 +1,4 @@
-"""A group whose objects are in a database: each command is a transaction."""
+"""The store of a group in PostgreSQL, where each command is one transaction."""
 
 from __future__ import annotations
 
@@ -64,13 +64,13 @@ _IN_THE_WAY: Final = (
     errors.DeadlockDetected,
     errors.UniqueViolation,
 )
-"""Another transaction was quicker: the next try finds what it has done."""
+"""Errors from losing a race with another transaction. A retry sees its changes."""
 
 
 class DatabaseStore:
-    """One group, as every process has it: each may change it, and all lead.
+    """One group's store. Every process can write to it, so each acts as a leader.
 
-    :ivar name: this process's, for the logs.
+    :ivar name: the name of this process, for the logs.
     """
 
     settles = True
@@ -89,10 +89,10 @@ class DatabaseStore:
         logger: Logger,
         terms: Terms,
     ) -> None:
-        """
-        :param request_timeout: seconds for which a lost connection is made anew.
-        :param changed: told of a group once a command has been done there.
-        :param terms: what each order is sold on.
+        """:param request_timeout: seconds for which to keep reconnecting before a
+            request fails.
+        :param on_change: called with each group that a command has changed.
+        :param terms: the terms of sale that are recorded in each order.
         """
         self.name = name
         self.group = group
@@ -110,14 +110,14 @@ class DatabaseStore:
 
     @property
     def trouble(self) -> str | None:
-        """Why the database takes no writes, or None if it does."""
+        """The reason why the database does not accept writes, or None if it does."""
         return self._connections.trouble
 
     def now(self) -> int:
         return self._connections.now()
 
     def ahead(self, seconds: int) -> None:
-        """Each time is the clocks' own."""
+        """Do nothing: all processes use the database's clock, so there is no skew."""
 
     def propose(self, command: Command) -> Deferred[Answer]:
         """See :meth:`cartnet.replication.objects.store.Store.propose`."""
@@ -128,12 +128,11 @@ class DatabaseStore:
     def _proposed(self, answer: Answer, command: Command) -> Answer:
         self._changed(self.group)
         if isinstance(command, BeginCheckout | OrderCommand | ExpireOrder):
-            self._changed(self._topology.inventory)  # Its stock, or the feed.
+            self._changed(self._topology.inventory)  # The stock or the feed changed.
         return answer
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
-        """See :meth:`cartnet.replication.objects.store.Store.read`; a ``stale`` one is
-        none here."""
+        """Run a query on a consistent snapshot. Reads are never stale here."""
         return self._asked(partial(self._query, query), again=True, writes=False)
 
     def _asked(
@@ -143,7 +142,7 @@ class DatabaseStore:
         again: bool,
         writes: bool,
     ) -> Deferred[T]:
-        """Run a job, and give up on it in time, whatever keeps it."""
+        """Run a job with retries, and time out even if the job itself hangs."""
 
         def translate(outcome: T | Failure, _: float) -> T | Failure:
             if isinstance(outcome, Failure) and outcome.check(CancelledError):
@@ -156,9 +155,10 @@ class DatabaseStore:
         )
 
     async def _ask(self, job: Job[T], *, again: bool, writes: bool) -> T:
-        """Run a job, on another connection where one is lost.
+        """Run a job, and retry on a new connection if its connection is lost.
 
-        :param again: whether it may be done twice.
+        :param idempotent: whether the job is safe to repeat after a commit whose
+            outcome is unknown.
         """
         deadline = self._clock.seconds() + self._request_timeout
         unknown = False
@@ -176,11 +176,11 @@ class DatabaseStore:
                 await deferLater(self._clock, DATABASE_RETRY_SECONDS)
             except Refused:
                 if unknown:
-                    # What was done before may be in the way of itself.
+                    # The first attempt may have committed and caused this rejection.
                     raise _unknown() from None
                 raise
             except Error as error:
-                # Its disk is full, say, or somebody has cancelled the query.
+                # For example, the disk is full or an administrator cancelled the query.
                 self._logger.warn("the database says: {error}", error=error)
                 if unknown:
                     raise _unknown() from None
@@ -190,24 +190,23 @@ class DatabaseStore:
             else:
                 self._connections.reachable = True
                 if unknown and result == accounts.UNAUTHENTICATED:
-                    raise _unknown()  # The session may have ended after it was done.
+                    raise _unknown()  # The session may have ended after the commit.
                 return result
 
     async def tidy(self) -> None:
-        """Let go of what has ended by now, some at a time: sessions, keys, and stock
-        that is held for orders that nobody has paid.
+        """Expire a batch of sessions, idempotency keys and unpaid orders.
 
-        Other processes may be at it, too.
+        Several processes may do this at the same time.
         """
         await self._asked(self._forget, again=True, writes=True)
         if self.group.kind == "shard":
             now = self.now()
             unpaid = await self.read(lambda t: orders.returning(t, time_at(t, now)))
             for each in unpaid:
-                with suppress(Refused):  # The next time will do.
+                with suppress(Refused):  # The next clean-up tries again.
                     await self.propose(ExpireOrder(each.order))
 
-    # --- What runs on a connection ---------------------------------------------------
+    # --- jobs that run on a connection -----------------------------------------------
 
     async def _query(self, query: Callable[[Tables], T], connection: Connection) -> T:
         def act(transaction: Transaction) -> T:
@@ -225,7 +224,7 @@ class DatabaseStore:
             try:
                 await beat(self._topology, self._logger, connection)
             except Lost as lost:
-                raise Lost(str(lost)) from None  # The command itself was not done.
+                raise Lost(str(lost)) from None  # The command has not run yet.
 
     async def _run(
         self, begin: bytes, act: Callable[[Transaction], T], connection: Connection
@@ -252,16 +251,17 @@ class DatabaseStore:
             objects.flush()
 
         await self._connections.look_at_clock(connection)
-        # A key that is used anew meanwhile is not forgotten, but in the way.
+        # A key that is reused meanwhile causes a conflict, so it is not deleted.
         with suppress(*_IN_THE_WAY, errors.LockNotAvailable):
             await Transaction(TIDY).run(connection, act)
 
 
 def _repeatable(command: Command) -> bool:
-    """Whether nothing is done twice if it is proposed again."""
+    """Return whether a command is safe to propose a second time."""
     if isinstance(command, CloseSession | RemoveToken | NoteAhead | SetStock):
         return False
-    # A key tells, or the order, or a session's, token's or catalogue's random digits.
+    # A repeat is recognised by its idempotency key, its order, or the random id of its
+    # session, token or import.
     once = (
         CancelOrder
         | ConfirmPayment

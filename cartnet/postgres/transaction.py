@@ -1,8 +1,8 @@
-"""A transaction, computed by a function that knows nothing of Deferreds.
+"""Runs a synchronous function as a pipelined database transaction.
 
-The function runs in a greenlet. Where it fetches rows that have not come yet, it
-pauses; all that it has asked by then is sent at once. What it writes goes with the end
-of the transaction: most take two ways to the database and back.
+The function runs in a greenlet. When it fetches rows that have not arrived, it is
+suspended, and all its queued statements are sent together. Its writes are sent with the
+commit, so most transactions take two round trips.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 READ: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"
-"""Sees one moment, however many statements it takes."""
+"""Begins a read, in which all statements see the same snapshot."""
 
 TIDY: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ"
-"""Fails where another one changes the same meanwhile."""
+"""Begins a clean-up, which fails if another transaction changes the same rows."""
 
 WRITE: Final = b"BEGIN ISOLATION LEVEL READ COMMITTED"
-"""Each statement sees what was committed before it: what a lock has waited for."""
+"""Begins a command. After waiting for a lock, it sees what the holder committed."""
 
 _COMMIT: Final = (b"COMMIT", ())
 _ROLLBACK: Final = (b"ROLLBACK", ())
@@ -38,7 +38,8 @@ _ROLLBACK: Final = (b"ROLLBACK", ())
 def set_timeouts(*, local: bool) -> bytes:
     """Return the statement that keeps a vanished process from blocking the others.
 
-    :param local: whether it holds for the transaction only, not for the session.
+    :param local: whether the timeouts apply to the current transaction only, instead of
+        the whole session.
     """
     settings = (
         ("idle_in_transaction_session_timeout", DATABASE_SILENCE_SECONDS_MAX),
@@ -52,14 +53,14 @@ _LOCAL_TIMEOUTS: Final = set_timeouts(local=True)
 
 
 def _pause() -> None:
-    """Let whoever has begun this greenlet go on."""
+    """Suspend the transaction's greenlet, and switch back to the reactor."""
     beginner = getcurrent().parent
     assert beginner is not None, "a transaction's function runs in one"
     beginner.switch()
 
 
 class Transaction:
-    """What has been asked, and answered, within one transaction."""
+    """The queued statements and received results of one transaction."""
 
     def __init__(self, begin: bytes) -> None:
         self._reads = begin == READ
@@ -67,22 +68,22 @@ class Transaction:
         self._answers: list[Rows] = []
 
     def ask(self, sql: bytes, parameters: tuple[Any, ...] = ()) -> int:
-        """Ask something, behind all before; return which statement it is."""
+        """Queue a statement, and return its number for :meth:`rows`."""
         self._unsent.append((sql, parameters))
         return len(self._answers) + len(self._unsent) - 1
 
     def rows(self, number: int) -> Rows:
-        """Fetch a statement's rows."""
+        """Return a statement's rows, suspending until they have arrived."""
         if number >= len(self._answers):
             _pause()
         return self._answers[number]
 
     async def run(self, connection: Connection, act: Callable[[Transaction], T]) -> T:
-        """Call the function, and commit what it has asked for.
+        """Call ``body`` with this transaction, and commit.
 
-        What it raises undoes the transaction, as the database's errors do.
+        If it raises or a statement fails, the transaction is rolled back.
 
-        :raises Lost: the connection has ended.
+        :raises DatabaseLost: if the connection is lost.
         """
         ends = begun = False
         if connection.pooled:
@@ -95,7 +96,7 @@ class Transaction:
                 self._answers += await connection.ask(self._taken())
                 result = acting.switch()
             if self._reads:
-                # Nothing was written, so nobody has to wait for that.
+                # Nothing was written, so there is no need to wait for the commit.
                 if begun:
                     await connection.finish(_COMMIT)
             else:
@@ -104,7 +105,7 @@ class Transaction:
         except Lost as lost:
             raise Lost(str(lost), unknown=ends) from None
         except errors.ReadOnlySqlTransaction as error:
-            connection.close()  # It led until now: another one does.
+            connection.close()  # The server is no longer the primary.
             raise ReadOnly(str(error)) from None
         except Exception:
             if begun:
@@ -113,6 +114,6 @@ class Transaction:
         return cast("T", result)
 
     def _taken(self) -> list[Statement]:
-        """What has yet to be sent, for who does it now."""
+        """Return the queued statements, and clear the queue."""
         unsent, self._unsent = self._unsent, []
         return unsent

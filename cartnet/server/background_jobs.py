@@ -1,6 +1,7 @@
-"""What stands beside the groups: mail, webhooks and backups.
+"""Background jobs: webhooks, mail and scheduled backups.
 
-Some of it is one process's affair at any time: that of the inventory's leader.
+Apart from password reset mails, these run in one process at a time: the inventory's
+leader.
 """
 
 from __future__ import annotations
@@ -29,10 +30,10 @@ if TYPE_CHECKING:
 def link_mail(
     configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
 ) -> MailLink | None:
-    """What mails links to new passwords, if the shop has mail and an address."""
+    """Return the sender of password reset mails, or None if it is not configured."""
     if configuration.mail is None or not configuration.mails_links:
         return None
-    # Here, since what it needs takes a moment to import.
+    # Imported here because it is slow to import.
     from cartnet.shop.notifications.reset_mail import LinkMail
 
     return LinkMail(configuration.shop, configuration.mail, reactor, seams, logger)
@@ -50,7 +51,7 @@ def beside_inventory(
     schedule: Schedule | None,
     shard_check: ShardCheck | None = None,
 ) -> Leading | None:
-    """What one process of the cluster does besides, at any time."""
+    """Return the jobs that the inventory's leader runs, or None if there are none."""
     parts: list[Leading] = []
     telling = _deliveries(
         configuration, reactor, seams, clients, store, logger, broken, shard_check
@@ -72,13 +73,13 @@ def _deliveries(
     broken: Callable[[Failure], None],
     shard_check: ShardCheck | None,
 ) -> Leading | None:
-    """What tells webhooks and people of orders, if anybody is to be told.
+    """Return the job that delivers order events, or None if nobody subscribes.
 
-    :param clients: of every group.
+    :param clients: a client for every group, by name.
     """
     if not configuration.webhooks and configuration.mail is None:
         return None
-    # Here, since what it needs takes a moment to import.
+    # Imported here because they are slow to import.
     from cartnet.shop.notifications.delivery import Delivery
     from cartnet.shop.notifications.subscribers import Deliveries, receivers, warning
     from cartnet.shop.orders.feed import OrderFeed

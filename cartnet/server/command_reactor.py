@@ -1,4 +1,4 @@
-"""A reactor that runs no longer than a tool."""
+"""Runs a reactor for the duration of one command-line command."""
 
 from __future__ import annotations
 
@@ -18,22 +18,22 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.membership_view import Book
 
 ENDINGS: Final = (SIGINT, SIGTERM, SIGHUP)
-"""What ends a tool; Twisted knows the first two of them."""
+"""The signals that stop a command. Twisted itself handles only the first two."""
 
 T = TypeVar("T")
 
 
 def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
-    """Run ``tool(reactor)`` to its end, in a reactor that runs no longer than that.
+    """Start a reactor, run ``command(reactor)``, and return its result.
 
-    :raises KeyboardInterrupt: it was ended by a signal before.
+    :raises KeyboardInterrupt: if a signal stopped the reactor first.
     """
     outcome: list[T] = []
     failure: list[Exception] = []
     started: list[Deferred[None]] = []
 
     async def main(reactor: Any) -> None:
-        # It may be ignored: nohup does so.
+        # Leave SIGHUP alone if it is ignored, as under nohup.
         if handlers[SIGHUP] is SIG_DFL:
             signal(SIGHUP, reactor.sigTerm)
         try:
@@ -47,27 +47,31 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
 
     handlers = {each: getsignal(each) for each in ENDINGS}
     try:
-        with suppress(SystemExit):  # Its way to end.
+        with suppress(SystemExit):  # `react` always ends by raising it.
             react(start)
     finally:
-        # Twisted leaves its own behind: what the tool still does could not be ended.
+        # Twisted leaves its handlers installed, and they would make the rest of the
+        # command impossible to interrupt.
         for each, handler in handlers.items():
             signal(each, handler)
     if failure:
         raise failure[0]
     if not outcome:
-        # Left to the collector it would be closed, and woken by its own tidying up.
+        # Cancel the coroutine now. If the garbage collector closed it, its own clean-up
+        # code would resume it.
         started[0].cancel()
         raise KeyboardInterrupt
     return outcome[0]
 
 
 def seams_among(configuration: Configuration, reactor: Any, book: Book) -> Seams:
-    """The outside world of a tool that asks replicas, as a console does.
+    """Return the environment for a command that connects to replicas.
 
-    :raises ToolError: it cannot prove to them that it may.
+    The command uses the console's TLS certificate.
+
+    :raises ToolError: if that certificate cannot be loaded.
     """
-    # Here, since other tools have a reactor, too, and need nothing of this.
+    # Imported here because most commands do not need it.
     from cartnet.replication.storage.owner import StartError
     from cartnet.server.roles import secured
     from cartnet.server.system_environment import outside

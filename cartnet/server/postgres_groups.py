@@ -1,4 +1,4 @@
-"""The groups of a cluster whose objects a database has, put together in one process."""
+"""Assembles all groups of a shop on PostgreSQL in one process."""
 
 from __future__ import annotations
 
@@ -48,11 +48,11 @@ if TYPE_CHECKING:
 
 
 class DatabaseGroups:
-    """All groups, as this process answers for them.
+    """The stores, call handlers and background tasks of all groups in this process.
 
-    :ivar clients: how each is reached, by its name.
-    :ivar balancers: what the balancers answer.
-    :ivar directory: the balancers' own objects.
+    :ivar clients: a client for each group, by name.
+    :ivar balancers: the balancers' call handlers.
+    :ivar directory: the store of the balancers' group.
     """
 
     def __init__(
@@ -67,9 +67,10 @@ class DatabaseGroups:
         beside_inventory: Callable[..., Leading | None],
         mail_link: MailLink | None,
     ) -> None:
-        """
-        :param name: this process's, which no other one with its folder has.
-        :param beside_inventory: makes what one process at once does besides.
+        """:param name: this process's name, unique among those that share a data
+            directory.
+        :param make_leader_jobs: creates the jobs that run in only one process at a
+            time.
         """
         assert configuration.engine is not None
         self._name = name
@@ -128,7 +129,8 @@ class DatabaseGroups:
                 self._connections, seams.clock, beside.led, beside.deposed, logger
             )
         self.directory = self._store(topology.balancers, seams)
-        # The router asks this one for homes, and is asked by it for all else.
+        # The router and the balancers' handlers need each other, so the handlers are
+        # filled in below.
         homes = self.clients[topology.balancers.name] = LocalClient(
             topology.balancers, stock, seams.clock
         )
@@ -180,19 +182,20 @@ class DatabaseGroups:
         self.clients[group.name] = LocalClient(group, calls, self._clock)
 
     def _changed(self, group: Group) -> None:
-        """Have those who watch a group look what has been done, here and elsewhere."""
+        """Wake the subscribers of a group, in this process and in the others."""
         self._calls[group.name].applied(0)
         self._news.tell(group.name)
 
     def _heard(self, name: str) -> None:
-        """Another process, whose groups may be others, has changed one."""
+        """Wake a group's subscribers, unless this process lacks that group."""
         if name in self._calls:
             self._calls[name].applied(0)
 
     def _look(self) -> None:
-        """Have all look: another process may have done something.
+        """Wake all subscribers, in case another process has changed something.
 
-        Another server may lack what its predecessor had: whoever follows asks anew.
+        After an outage all watches are resubscribed, because a new server may lack the
+        old one's last commits.
         """
         reachable = self._connections.reachable
         if reachable and not self._was_reachable:
@@ -206,7 +209,7 @@ class DatabaseGroups:
             calls.applied(0)
 
     def open(self) -> Deferred[None]:
-        """Fire once the database has the tables, however often asked."""
+        """Start the groups on the first call, and fire once the tables exist."""
         if self._opening is None:
             self._opening = Deferred.fromCoroutine(self._open())
             self._opening.addErrback(self._broken)
@@ -222,12 +225,13 @@ class DatabaseGroups:
         told, prepare = "", self._connections.prepare
         while True:
             try:
-                # A made password is kept there.
+                # The generated operator password is stored in this directory.
                 await self._in_thread(make_folder, self._data)
                 await prepare(partial(create, self._topology))
                 break
             except Exception as error:
-                # It may come up later than this, or another process be at it, too.
+                # The database may still be starting, or another process may be creating
+                # the tables.
                 if isinstance(error, OtherShards):  # Other errors may name hosts.
                     self._connections.trouble = f"the database does not fit: {error}"
                 if str(error) != told:
@@ -248,7 +252,7 @@ class DatabaseGroups:
         self._tidying.start(DATABASE_TIDY_SECONDS).addErrback(self._broken)
 
     def stop(self) -> None:
-        """End all that is under way, once nobody asks any more."""
+        """Stop all tasks and close the connections, after the last request."""
         for loop in (self._looking, self._tidying):
             if loop.running:
                 loop.stop()

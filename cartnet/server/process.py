@@ -1,4 +1,4 @@
-"""One process: it claims what it needs, says what it serves, and stops in order."""
+"""Starts and stops one process: its ports, start-up banner and signal handlers."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 
 
 class _AdminDoor(ServerFactory):
-    """Leads to the admin line as it is at the moment; a new password makes it anew."""
+    """Delegates to the current admin factory, which is replaced on a reload."""
 
     noisy = False
     factory: AdminFactory
@@ -93,8 +93,10 @@ class Process(Service):
 
     @override
     def startService(self) -> None:
-        """Claim files and ports, before the reactor runs; what cannot be had, or goes
-        wrong, ends the process with one line."""
+        """Claim files and ports before the reactor runs.
+
+        Any failure ends the process with a one-line message.
+        """
         super().startService()
         self._reactor.addSystemEventTrigger("before", "shutdown", _stop_only_once)
         self._reactor.callWhenRunning(_hear_one_signal)
@@ -104,7 +106,7 @@ class Process(Service):
             self._logger.error("{error}", error=error)
             self._give_up(str(error))
         except Exception as error:
-            # twistd itself would tell the log alone.
+            # Left to twistd, the error would appear only in the log.
             self._logger.failure("the start failed")
             self._give_up(
                 f"the start failed: {type(error).__name__}: {error}; the traceback is"
@@ -117,21 +119,20 @@ class Process(Service):
 
     def _give_up(self, line: str) -> NoReturn:
         if self._background:
-            # What twistd left at the terminal waits, for good, for a start or an
-            # exception; an exit is neither.
+            # twistd's parent process waits for either a start or an exception. It would
+            # hang forever if this process simply exited.
             raise StartError(line)
         give_up(line)
 
     def _open(self) -> None:
-        """Claim the files and the ports, say at the terminal where they are, and let
-        the console watch."""
+        """Claim the files and ports, print the banner, and start the console."""
         configuration = self._plan.configuration
         if unknown := unknown_calls(configuration.shop):
             raise StartError(
                 f"{configuration.source}: [shop] has a limit for {', '.join(unknown)}:"
                 " expected all, or a call of the shop such as checkout"
             )
-        # A restored inventory has an operator already, and no file with a password.
+        # A restored inventory already has an operator, so no password file is written.
         first = configuration.topology.inventory.preference[:1]
         is_new = not any(os.path.exists(self._plan.database(name)) for name in first)
         if isinstance(self._supervisor, InProcess):
@@ -182,7 +183,7 @@ class Process(Service):
 
     @property
     def _has_password(self) -> bool:
-        # Unlike Path.exists it never raises: a console alone may not be let look.
+        # Unlike Path.exists, this does not raise if access to the directory is denied.
         return os.path.exists(self._plan.configuration.operator_password_file)
 
     @property
@@ -191,19 +192,23 @@ class Process(Service):
 
     @property
     def _makes_operator(self) -> bool:
-        """Whether the operator's first password is likely to be put into a file here:
-        by the replica that wins the inventory's first election."""
+        """Whether this process is likely to write the operator's first password.
+
+        That is done by the replica that wins the inventory's first election.
+        """
         configuration = self._plan.configuration
         if configuration.engine is not None:
-            return False  # The database may have one: the file tells, once it serves.
+            return False  # Not known until the database has been opened.
         first = configuration.topology.inventory.preference[0]
         return (
             configuration.operator_password is None and first in self._supervisor.names
         )
 
     async def _say_when_serving(self) -> None:
-        """Wait until every group that has a replica here has a leader; of a console
-        alone, until all groups have."""
+        """Print "serving" once every group with a replica here has a leader.
+
+        A process that runs only the console waits for all groups.
+        """
         topology = self._plan.configuration.topology
         groups = dict.fromkeys(
             topology.group_of(name).name
@@ -219,14 +224,13 @@ class Process(Service):
         database = self._plan.configuration.engine is not None
         made_here = database or self._makes_operator
         if made_here and self._has_password and not self._told_password:
-            self._tell_password()  # It had no operator yet.
+            self._tell_password()  # The operator has just been created.
         seconds = self._clock.seconds() - self._began
         verb = "leads" if len(leaders) == 1 else "lead"
         say(f"serving after {seconds:.1f} s: {' '.join(leaders)} {verb}")
 
     async def _inventory_served(self) -> None:
-        """Wait until the inventory has all that its first leader sees to, such as the
-        operator's password."""
+        """Wait until the inventory is initialised and the operator exists."""
         while True:
             try:
                 await self._cluster.inventory.call("get_inventory", {}, resend=True)
@@ -238,9 +242,9 @@ class Process(Service):
     # --- the admin port --------------------------------------------------------------
 
     def _listen_admin(self) -> str:
-        """Take the admin port, if there is to be one; say how to reach it.
+        """Listen on the admin port, if any, and return the banner's hint for it.
 
-        :raises StartError: it is not to be had.
+        :raises StartError: if the port is unavailable.
         """
         text = self._plan.admin
         if text is None:
@@ -251,7 +255,7 @@ class Process(Service):
         except StartError:
             from cartnet.ops.admin.port_owner import holder
 
-            # Another process of this cluster may have it.
+            # Another process of this cluster may already be serving the port.
             cluster = self._plan.configuration.topology.cluster
             optional = not (self._plan.whole or self._plan.admin_given)
             if optional and holder(text) == cluster:
@@ -275,12 +279,12 @@ class Process(Service):
             self._logger,
         )
 
-    # --- signals that end nothing ---------------------------------------------------
+    # --- SIGHUP and SIGUSR1 ----------------------------------------------------------
 
     def _hear(self, number: signal.Signals, act: Callable[[], None]) -> None:
-        """Do ``act`` at a signal, beside what is done already.
+        """Call ``handler`` in the reactor on a signal, after any existing handler.
 
-        twistd starts its own log file anew at SIGUSR1, where it has one.
+        The existing one matters because twistd rotates its own log file on SIGUSR1.
         """
         former = signal.getsignal(number)
 
@@ -297,8 +301,7 @@ class Process(Service):
             self._supervisor.signal(signal.SIGUSR1)
 
     def _hung_up(self) -> None:
-        """The terminal was closed, which ends the process, or somebody wants the
-        configuration read again."""
+        """Stop if the terminal was closed, and otherwise reload the configuration."""
         if self._terminals and not any(map(os.isatty, self._terminals)):
             self._logger.info("the terminal was closed")
             self._end_process()
@@ -326,13 +329,12 @@ class Process(Service):
         else:
             self._supervisor.chaos = configuration.chaos
 
-    # --- end ------------------------------------------------------------------------
+    # --- shutdown --------------------------------------------------------------------
 
     def emptied(self, why: str | None) -> None:
-        """The last replica here is dead: where no admin line could start one again,
-        the process has nothing left to do.
+        """Exit when the last replica has died, unless an admin port could restart it.
 
-        :param why: it has failed, None where it was killed.
+        :param reason: why the replica failed, or None if it was killed.
         """
         if self._admin_port is not None:
             return
@@ -341,13 +343,13 @@ class Process(Service):
         self._end_process(exit_status=0 if why is None else 1)
 
     def broken(self, failure: Failure) -> None:
-        """A belief was broken that no replica's end would mend."""
+        """Exit after an internal error that restarting a replica would not fix."""
         complain(f"cartnet: {failure.value}")
         self._end_process(exit_status=1)
 
     def _end_process(self, exit_status: int = 0) -> None:
         if exit_status:
-            # twistd has no way to end with a status of its own.
+            # twistd offers no way to choose the exit status.
             self._reactor.addSystemEventTrigger(
                 "after", "shutdown", os._exit, exit_status
             )
@@ -362,9 +364,10 @@ class Process(Service):
     async def _stop(self) -> None:
         console = None
         if self._console is not None:
-            # What it has in hand needs the replicas, if that does not take too long.
+            # Give the console's open requests a moment to finish while the replicas
+            # still run.
             console = Deferred.fromCoroutine(self._console.stop())
-            # Whatever becomes of it, the replicas have to stop in order.
+            # The replicas must shut down cleanly even if the console fails to.
             console.addErrback(self._console_failed)
             waited = observe(console).addTimeout(CONSOLE_ALONE_SECONDS_MAX, self._clock)
             waited.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
@@ -384,7 +387,7 @@ class Process(Service):
 
 
 def _hear_one_signal() -> None:
-    """Ignore signals to stop from the first one on: the reactor hears of it later."""
+    """Make the first stop signal disable further ones, before the reactor sees it."""
     for number in (signal.SIGTERM, signal.SIGINT):
         stops = signal.getsignal(number)
         if callable(stops):
@@ -399,6 +402,6 @@ def _stop_by(
 
 
 def _stop_only_once() -> None:
-    """Ignore signals to stop from now on: Twisted would log a failure for each."""
+    """Ignore further stop signals, since Twisted would log a failure for each."""
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, signal.SIG_IGN)

@@ -1,11 +1,11 @@
-"""A role becomes its services: the only place where the parts meet.
+"""Creates the services of a process from its plan.
 
-The way through the code starts here: a :class:`~cartnet.config.placement.Plan` says
-what this process runs, and each of its replicas is put together from a file, a Raft, a
-port, and the calls of its kind of group.
+Start reading here. A :class:`~cartnet.config.placement.Plan` lists what this process
+runs. Each of its replicas is assembled from a storage file, a Raft node, a port and the
+call handlers of its group.
 
-What only some processes need is imported where it is put together: imports are most of
-the time that a start takes.
+Modules that only some processes need are imported where they are used, because imports
+take most of the start-up time.
 """
 
 from __future__ import annotations
@@ -72,10 +72,10 @@ if TYPE_CHECKING:
 
 
 def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
-    """Make what ``twistd`` runs.
+    """Create the service that ``twistd`` runs.
 
-    :param background: whether it will run without the terminal that it is made at.
-    :raises StartError: the log files cannot be had.
+    :param background: whether the process will detach from its terminal.
+    :raises StartError: if the log files cannot be opened.
     """
     configuration = plan.configuration
     try:
@@ -110,8 +110,8 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
             logger,
         )
     else:
-        # A dozen writer threads hand the interpreter to each other and to the reactor:
-        # each hand-over waits for this long.
+        # A dozen writer threads and the reactor compete for the GIL, and each switch
+        # can wait for a whole interval.
         sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
         replicas = Replicas(
             plan, bare, logs, groups=groups, reactor=reactor, book=book, health=health
@@ -145,7 +145,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         reactor.callWhenRunning(finding.start)
         reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
     else:
-        # Other processes' balancers are asked how they are.
+        # Use real connections for the balancers, to get the status of other processes.
         balancers = configuration.topology.balancers.name
         seen = {**groups.clients, balancers: asked[balancers]}
     cluster = cluster_view(plan, seams, supervisor, seen, book)
@@ -169,7 +169,7 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
 def process_health(
     plan: Plan, reactor: Any, seams: Seams, book: Book, logger: Logger
 ) -> ProcessHealth:
-    """Assemble the checks of this process. The caller starts the backup schedule."""
+    """Assemble the health checks of this process. The caller starts the backups."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_check = schedule = None
     if configuration.engine is None:
@@ -193,7 +193,7 @@ def process_health(
 def _run_schedule(
     schedule: Schedule, inventory: Client, groups: DatabaseGroups | None, reactor: Any
 ) -> None:
-    """Run the backup schedule from the time that the inventory can be asked."""
+    """Start the backup schedule as soon as the inventory can be called."""
 
     def start() -> None:
         opened = succeed(None) if groups is None else groups.open()
@@ -206,9 +206,10 @@ def _run_schedule(
 def secured(
     configuration: Configuration, seams: Seams, name: str, book: Book | None = None
 ) -> Seams:
-    """Have ``name`` speak TLS with the cluster's replicas, where that is wanted.
+    """Return the environment with TLS between replicas, if that is configured.
 
-    :raises StartError: its certificate is of no use.
+    :param name: the replica, or ``console``, whose certificate is used.
+    :raises StartError: if the certificate cannot be loaded.
     """
     if configuration.tls is None:
         return seams
@@ -235,11 +236,11 @@ def database_groups(
     logger: Logger,
     broken: Callable[[Failure], None],
 ) -> DatabaseGroups:
-    """The groups whose objects a database has; they open with the reactor.
+    """Create the groups of a shop on PostgreSQL. They open when the reactor starts.
 
-    :raises StartError: what speaks to it is not installed.
+    :raises StartError: if the PostgreSQL driver is not installed.
     """
-    # Here, since what it needs is installed for it alone.
+    # Imported here because psycopg is an optional dependency.
     try:
         from cartnet.server.postgres_groups import DatabaseGroups
     except ImportError as error:
@@ -273,7 +274,7 @@ def cluster_view(
     clients: Mapping[str, GroupClient | LocalClient],
     book: Book,
 ) -> Cluster:
-    """What the admin line sees: every replica, wherever it runs."""
+    """Create the admin line's view of all replicas, local and remote."""
 
     def run_command(name: str) -> str:
         options = plan.options(name) if name in book.filed.names else ()
@@ -301,10 +302,10 @@ def make_console(
     health: ProcessHealth,
     logger: Logger,
 ) -> Console | None:
-    """Make the console, where this process is to serve one."""
+    """Create the console, or return None if this process does not serve one."""
     if plan.console is None:
         return None
-    # Here, since it costs a moment to import, and Klein installs the reactor.
+    # Imported here because it is slow to import, and Klein installs the reactor.
     from cartnet.web.console import Console
 
     return Console(
@@ -326,7 +327,7 @@ def group_clients(
     purpose: Purpose = "client",
     book: Book | None = None,
 ) -> dict[str, GroupClient]:
-    """A client of every group, by the group's name; ``name`` is who calls."""
+    """Return a client for every group, by group name, that calls as ``name``."""
     return {
         group.name: GroupClient(
             group,
@@ -350,9 +351,9 @@ def _no_log(error: OSError) -> StartError:
 
 
 class Replicas:
-    """Makes the replicas of this process, incarnation after incarnation.
+    """Creates the replicas of this process, once for each start or restart.
 
-    :ivar supervisor: whom they ask for what other processes want done to this one's.
+    :ivar supervisor: runs the supervisor commands that other processes send to them.
     """
 
     supervisor: InProcess
@@ -369,13 +370,15 @@ class Replicas:
         book: Book | None = None,
         health: ProcessHealth | None = None,
     ) -> None:
-        """
-        :param reactor: what connects to webhooks and mail servers, if there are any.
-        :param hasher: of passwords; argon2id by default.
-        :param groups: where a database has the groups' objects: what answers for them.
-        :param checked_first_bytes: with a larger file a replica starts unchecked.
-        :param book: the process's; by default they share one of their own.
-        :param health: the process's; without it, backups and the shard check are off.
+        """:param reactor: used to connect to webhooks and mail servers, if there are
+            any.
+        :param hasher: the password hasher, Argon2id by default.
+        :param groups: the groups that the gateways serve, if the shop is on PostgreSQL.
+        :param checked_first_bytes: a replica with a larger file starts before verifying
+            it.
+        :param book: the process's view of the cluster's members. By default, a new one.
+        :param health: the process's checks. Without it, backups and the shard check are
+            off.
         """
         self._shard_check = health.shard_check if health else None
         self._schedule = health.schedule if health else None
@@ -392,9 +395,9 @@ class Replicas:
         self._recounts = DeferredLock()
 
     def assemble(self, name: str) -> HostedReplica:
-        """Put together what is to run as ``name``.
+        """Create the replica called ``name``, or its gateway on PostgreSQL.
 
-        :raises StartError: its log file cannot be had.
+        :raises StartError: if its log file cannot be opened.
         """
         if self._groups is None:
             return self.make(name)
@@ -422,10 +425,9 @@ class Replicas:
             raise _no_log(error) from None
 
     def make(self, name: str) -> Replica:
-        """Put one incarnation together; it touches nothing but its log file before it
-        is claimed.
+        """Create a replica. Until it is claimed, it opens nothing but its log file.
 
-        :raises StartError: that cannot be had.
+        :raises StartError: if its log file cannot be opened.
         """
         from cartnet.replication.replica.replica import Replica
         from cartnet.replication.storage.storage import Storage
@@ -472,7 +474,7 @@ class Replicas:
         return replica
 
     def _supervise(self, via: str, asked: Supervise) -> Deferred[object]:
-        """Do what another process asks of this one, through the port of ``via``."""
+        """Run a supervisor command that arrived on the port of the replica ``via``."""
         return Deferred.fromCoroutine(
             self.supervisor.call(
                 asked.command,
@@ -493,7 +495,7 @@ class Replicas:
         store: Store,
         broken: Callable[[Failure], None],
     ) -> Calls:
-        """What a replica of ``group`` answers, over its objects."""
+        """Create the call handlers for a replica of ``group``."""
         configuration = self._plan.configuration
         topology, timeout = configuration.topology, configuration.timing.request_timeout
         match group.kind:

@@ -1,4 +1,4 @@
-"""The real outside world: clocks, chance, sockets, files and threads, as seams."""
+"""The real environment: the system's clock, randomness, network, disk and threads."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ _LOOPBACK_OF: Final = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only 
 
 
 class SocketNetwork:
-    """TCP endpoints for addresses; a host with a colon is an IPv6 one."""
+    """Creates TCP endpoints for addresses. A host that contains a colon is IPv6."""
 
     def __init__(
         self,
@@ -65,12 +65,11 @@ class SocketNetwork:
         names: Names | None = None,
         bound: Mapping[str, tuple[str, int]] | None = None,
     ) -> None:
-        """
-        :param interfaces: the addresses of this machine that hosts stand for; one that
-            is missing is such an address itself.
-        :param names: knows the addresses of others.
-        :param bound: the interface and port of this process's addresses, where a
-            container or NAT stands between.
+        """:param interfaces: maps host names to the local IP addresses to listen on. A
+            host that is not in it must be an IP address itself.
+        :param names: resolves the names of other hosts.
+        :param bound: maps this process's public addresses to the interface and port
+            that it really binds, when it is in a container or behind NAT.
         """
         self._bound = bound or {}
         self._reactor = reactor
@@ -78,7 +77,8 @@ class SocketNetwork:
         self._names = names or Names(reactor)
 
     def client(self, address: str) -> IStreamClientEndpoint:
-        # Not every NAT lets what is behind it reach itself from outside.
+        # Connect to our own replicas directly, since not every NAT supports
+        # hairpinning.
         host, port = self._bound.get(address) or split(address)
         host = _LOOPBACK_OF.get(host, host)
         return _ClientEndpoint(self._reactor, self._names, host, port)
@@ -99,9 +99,9 @@ class SocketNetwork:
 
 @implementer(IStreamClientEndpoint)
 class _ClientEndpoint:
-    """Dials all addresses of a host at once, since a replica listens on one of them.
+    """Dials all addresses of a host at once, since a replica listens on only one.
 
-    Its connections end when the other host is gone, where that can be had.
+    Its connections time out when the other host vanishes, if the system supports that.
     """
 
     def __init__(self, reactor: Any, names: Names, host: str, port: int) -> None:
@@ -122,7 +122,7 @@ class _ClientEndpoint:
         try:
             _, protocol = await race(attempts)
         except FailureGroup as group:
-            # Where nothing listens on one, the host is there.
+            # Prefer "connection refused", since it proves that the host is up.
             refused = [
                 each for each in group.failures if each.check(NothingListensError)
             ]
@@ -151,7 +151,7 @@ def _do_not_wait_for_long(protocol: Any) -> Any:
 
 @implementer(IStreamServerEndpoint)
 class _WatchfulEndpoint:
-    """Listens for connections whose keep-alive, once switched on, is worth it."""
+    """A server endpoint whose connections send keep-alive probes early, if enabled."""
 
     def __init__(self, endpoint: IStreamServerEndpoint) -> None:
         self._endpoint = endpoint
@@ -161,7 +161,7 @@ class _WatchfulEndpoint:
         protocolFactory: IProtocolFactory,  # noqa: N803 # Twisted's name
     ) -> Deferred[IListeningPort]:
         def listens(port: Any) -> Any:
-            # What is accepted there inherits it.
+            # Accepted sockets inherit the options of the listening socket.
             _probe_soon(port.socket)
             return port
 
@@ -170,9 +170,9 @@ class _WatchfulEndpoint:
 
 
 def _probe_soon(handle: socket.socket) -> None:
-    """Set the pace of keep-alive, which is two hours by default."""
+    """Shorten the keep-alive timers, which default to two hours."""
     for names, value in (
-        # The second name is that of macOS.
+        # macOS uses the second name.
         (("TCP_KEEPIDLE", "TCP_KEEPALIVE"), KEEP_ALIVE_IDLE_SECONDS),
         (("TCP_KEEPINTVL",), KEEP_ALIVE_INTERVAL_SECONDS),
         (("TCP_KEEPCNT",), KEEP_ALIVE_PROBES_MAX),
@@ -182,9 +182,9 @@ def _probe_soon(handle: socket.socket) -> None:
 
 
 class Uptime:
-    """Counts seconds, those in which the machine slept included."""
+    """A monotonic clock that keeps counting while the machine is suspended."""
 
-    # macOS's monotonic clock does so; Linux has another one for it.
+    # Linux needs CLOCK_BOOTTIME for this. On macOS, CLOCK_MONOTONIC already does it.
     _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 
     def seconds(self) -> float:
@@ -192,14 +192,14 @@ class Uptime:
 
 
 class Descriptors:
-    """How many files and connections this process may have."""
+    """Watches how close this process is to its limit on file descriptors."""
 
     def __init__(self) -> None:
         self._logger = Logger(namespace="cartnet.process")
         self._told = False
 
     def crowded(self) -> bool:
-        """Whether those that are left are kept; says so, once."""
+        """Return whether only the reserved descriptors are left, warning once."""
         most, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
         if most == resource.RLIM_INFINITY:
             return False
@@ -219,9 +219,9 @@ class Descriptors:
 
 
 def _lowest_free_descriptor(most: int) -> int:
-    """All below it are in use; ``most`` where none is free."""
+    """Return the lowest unused file descriptor, or ``limit`` if all are in use."""
     try:
-        # The next one opened is always that.
+        # POSIX guarantees that open() returns the lowest unused descriptor.
         descriptor = os.open(os.devnull, os.O_RDONLY)
     except OSError:
         return most
@@ -230,9 +230,9 @@ def _lowest_free_descriptor(most: int) -> int:
 
 
 def allow_descriptors() -> None:
-    """Let this process have as many descriptors as it may allow itself.
+    """Raise this process's soft limit on file descriptors to the hard limit.
 
-    The usual limit, 1,024, is there for programs that use select(2).
+    The usual soft limit of 1,024 exists only for programs that use select(2).
     """
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     for most in (hard, _MACOS_DESCRIPTORS_MAX):
@@ -242,23 +242,23 @@ def allow_descriptors() -> None:
 
 
 _MACOS_DESCRIPTORS_MAX: Final = 10_240
-"""What macOS allows where it says that there is no limit."""
+"""The real limit on macOS when it reports the hard limit as unlimited."""
 
 
 def keep_steady_time(reactor: Any) -> None:
-    """Have a reactor count seconds that nobody can set.
+    """Switch a reactor to the monotonic clock. Call this before setting any timer.
 
-    Twisted's follows the wall clock: set that back by a minute, and for a minute no
-    timer ends. Call this before the first timer is set.
+    Twisted uses the wall clock, so setting that back by a minute would delay all timers
+    by a minute.
     """
     assert not reactor.getDelayedCalls(), "timers by the other clock"
     reactor.seconds = time.monotonic
 
 
 def spare_log_context(reactor: Any) -> None:
-    """Have a reactor handle its sockets' events without a context for the legacy log.
+    """Stop the reactor from setting up a legacy log context for each socket event.
 
-    Nothing here reads that, and setting it up is a tenth of what a request costs.
+    cartnet never reads that context, and it accounts for a tenth of a request's cost.
     """
     logger = Logger(namespace="cartnet.process")
 
@@ -278,10 +278,9 @@ def outside(
     interfaces: Mapping[str, str] | None = None,
     bound: Mapping[str, tuple[str, int]] | None = None,
 ) -> Seams:
-    """Everything that is handed in, from the reactor and the operating system.
+    """Build the real environment from the reactor and the operating system.
 
-    :param interfaces: see :class:`SocketNetwork`.
-    :param bound: likewise.
+    See :class:`SocketNetwork` for ``interfaces`` and ``bound``.
     """
 
     def in_thread(function: Callable[..., Any], *args: Any) -> Deferred[Any]:

@@ -1,1 +1,1 @@
-"""The shop with PostgreSQL in place of its own replicas."""
+"""Tests of the shop on PostgreSQL."""

@@ -1,4 +1,4 @@
-"""What the tests of this folder are given."""
+"""Fixtures for the PostgreSQL tests."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _NUMBERS = itertools.count()
 
 @pytest.fixture
 def engine(server: Server) -> str:
-    """The address of an empty database."""
+    """Return the URL of a new, empty database."""
     return server.database(f"test{next(_NUMBERS)}")
 
 

@@ -1,4 +1,4 @@
-"""A shop that moves from files into a database, and back."""
+"""A test shop that is copied from replica files into a database, and back."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from tests.verification.offline.cluster_files import ClusterFiles, topology
 
 
 class MovingShop:
-    """A stopped cluster's files, a database, and a place for files made from that.
+    """A stopped cluster's files, a database, and a directory to copy back into.
 
-    :ivar at: what is done once, when the copy says that it has come to a step.
+    :ivar on_step: callbacks that run once, when the copy reports the named step.
     """
 
     def __init__(self, folder: Path, engine: str) -> None:
@@ -38,7 +38,7 @@ class MovingShop:
         return into_database(self.here, self.engine, self._progress)
 
     def copy_back(self) -> str:
-        """Make files from the database, of which nothing may be wrong."""
+        """Copy the database into new files, and assert that they pass the check."""
         copied = into_files(self.back, self.engine, self._progress, os.urandom)
         report = check.run(self.back, self._progress)
         assert report.clean, "\n".join(report.lines())
@@ -48,7 +48,7 @@ class MovingShop:
         return self.here.data / f"{replica}.db"
 
     def edit(self, group: str, *statements: str) -> None:
-        """Change a group's files as any other program does."""
+        """Run SQL directly on a group's files, bypassing the log."""
         for name in topology().group(group).names:
             with closing(sqlite.connect(self.file(name))) as file:
                 for statement in statements:
@@ -56,7 +56,7 @@ class MovingShop:
                 file.commit()
 
     def configure(self, cluster: str, *groups: str) -> None:
-        """Have the configuration name another cluster, or fewer groups."""
+        """Change the configuration to another cluster name, or to fewer groups."""
         named = tuple(topology().group(name) for name in groups)
         self.here = replace(self.here, topology=Topology(cluster, named))
 

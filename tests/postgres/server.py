@@ -1,4 +1,4 @@
-"""A PostgreSQL of one's own, from whatever package the machine has."""
+"""Runs a private PostgreSQL server from the binaries installed on this machine."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ BIN = _programs()
 
 
 class Server:
-    """One node, whose files are in ``node`` within a folder."""
+    """One PostgreSQL node, whose data directory is ``folder/node``."""
 
     def __init__(self, folder: Path, port: int, node: str = "n0") -> None:
         assert BIN is not None
@@ -49,11 +49,11 @@ class Server:
 
     @property
     def has_icu(self) -> bool:
-        """Whether a database can have an ICU collation, as from version 15 on."""
+        """Whether a database can have an ICU collation, which needs version 15."""
         return "--icu-locale" in self.run("initdb", "--help")
 
     def make(self, settings: str = "") -> None:
-        """Make its files, with a linguistic collation as most real databases have."""
+        """Run initdb, with a linguistic collation as most real databases have."""
         text = ["--encoding=UTF8", "--locale=C", "--no-sync"]
         if self.has_icu:
             text += ["--locale-provider=icu", "--icu-locale=en-US"]
@@ -64,7 +64,7 @@ class Server:
         )
 
     def configure(self, settings: str) -> None:
-        """Add to its configuration, which it reads at its next start or reload."""
+        """Append settings, which take effect at the next start or reload."""
         with (self.folder / self.node / "postgresql.conf").open("a") as file:
             file.write(settings)
 
@@ -73,7 +73,7 @@ class Server:
         self.run("pg_ctl", "-D", self.node, "-w", "-l", log, action, *options)
 
     def back_up_to(self, other: Server, *options: str) -> None:
-        """Make another node's files from a base backup of this one."""
+        """Create another node's data directory from a base backup of this one."""
         source = f"host={self.folder} port={self.port} user=postgres"
         source += f" application_name={other.node}"
         options += ("--checkpoint=fast", "--no-sync")
@@ -81,7 +81,7 @@ class Server:
         other.configure(f"port = {other.port}\n")
 
     def replicate_to(self, standbys: Sequence[Server]) -> None:
-        """Make standbys, of which one has synced whatever is acknowledged."""
+        """Start standbys, and make every commit wait for one of them."""
         for standby in standbys:
             self.back_up_to(standby, "--write-recovery-conf")
             standby.control("start")
@@ -106,14 +106,14 @@ class Server:
         return "-h", str(self.folder), "-p", str(self.port), "-U", "postgres"
 
     def database(self, name: str, options: str = "") -> str:
-        """Make an empty database; return its address."""
+        """Create an empty database, and return its URL."""
         self.sql(f'CREATE DATABASE "{name}" {options}')
         return f"postgresql://postgres@127.0.0.1:{self.port}/{name}"
 
 
 @contextmanager
 def folder() -> Iterator[Path]:
-    """A folder that PostgreSQL's user may use: others than root own pytest's."""
+    """Provide a directory that the postgres user can write to, unlike pytest's."""
     made = Path(tempfile.mkdtemp())
     if os.geteuid() == 0:
         shutil.chown(made, "postgres")
@@ -137,7 +137,7 @@ def pair() -> Iterator[tuple[Server, Server]]:
 
 @contextmanager
 def running() -> Iterator[Server]:
-    """Run a server that syncs nothing: it does not have to outlast the machine."""
+    """Run a server with fsync off, since its data need not survive a power cut."""
     with folder() as made:
         server = Server(made, *free_ports(1))
         server.make("fsync = off\n")

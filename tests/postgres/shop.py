@@ -1,4 +1,4 @@
-"""A shop in a database, as one process has it; several may have the same."""
+"""The stores of a shop on PostgreSQL. Each instance stands for one process."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ TOPOLOGY = Topology(
 
 
 class Shop:
-    """Two shards and the inventory.
+    """One process's stores for the directory, two shards and the inventory.
 
-    :ivar groups: what does a group's commands, by its name.
-    :ivar changed: the groups that were said to have changed, in turn.
+    :ivar groups: the store of each group, by name.
+    :ivar changed: the names of the groups that reported a change, in order.
     """
 
     def __init__(self, engine: str, terms: Terms) -> None:
@@ -58,7 +58,7 @@ class Shop:
         }
 
     async def open(self) -> None:
-        """Make the tables, and what a new shop holds, where that is missing."""
+        """Create the tables and initialise the groups, unless that is already done."""
         await self.connections.prepare(
             lambda connection: schema.create(TOPOLOGY, connection)
         )
@@ -66,7 +66,7 @@ class Shop:
             await store.propose(commands.Found(f"{name}id"))
 
     async def shopper(self, shard: str = "s1") -> Shopper:
-        """Let somebody in who has no account yet."""
+        """Register a new customer and log them in."""
         name = f"user{id(self)}-{next(self._names)}"
         store = self.groups[shard]
         await store.propose(commands.CreateAccount(name, "hash", None))
@@ -74,12 +74,12 @@ class Shop:
         return Shopper(store, f"session of {name}")
 
     def wait(self, seconds: int) -> None:
-        """Go on so much later, by this process's clock."""
+        """Move this process's clock forward."""
         now = self.connections.now
         self.connections.now = lambda: now() + seconds  # type: ignore[method-assign]
 
     async def stock(self, item: str) -> int:
-        """So much can be sold of an item."""
+        """Return the available stock of an item."""
         found = await self.groups["it"].read(
             lambda tables: catalogue.find(tables, item)
         )
@@ -88,7 +88,7 @@ class Shop:
 
 
 class Shopper:
-    """Who is logged in."""
+    """A logged-in customer."""
 
     def __init__(self, store: DatabaseStore, session: str) -> None:
         self.store, self.session = store, session
@@ -98,7 +98,7 @@ class Shopper:
         await self.store.propose(command)
 
     async def order(self, item: str = "A", quantity: int = 1) -> Order:
-        """Buy an item."""
+        """Add an item to the cart and check out."""
         await self.add(item, quantity)
         answer = await self.store.propose(
             commands.BeginCheckout(self.session, None, None, decimals=2)

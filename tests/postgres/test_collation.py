@@ -22,7 +22,7 @@ NAMES = ["a-2", "B-1", "a_1", "Z", "b.1", "ab", "a1", "10", "z-9"]
 
 @pytest.mark.standard
 class CollationTests(TestCase):
-    """On a Turkish database, where even the lower case of ``I`` differs."""
+    """These use a Turkish database, where even the lower case of ``I`` differs."""
 
     @pytest.fixture(autouse=True)
     def _database(self, server: Server, request: pytest.FixtureRequest) -> None:

@@ -1,4 +1,4 @@
-"""What a copy of a whole shop has, and what is refused; on files made by hand."""
+"""Tests for ``cartnet copy``, using replica files that are built without a cluster."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def interrupt() -> None:
 
 
 def digests(data: Path, replica: str) -> dict[str, int]:
-    """Of each of a replica's tables that belong to the shop."""
+    """Return a digest of each of the shop's tables in a replica's file."""
     with closing(sqlite.connect(data / f"{replica}.db")) as file:
         names = file.execute("SELECT name FROM sqlite_master").fetchall()
         return {
@@ -44,11 +44,11 @@ def digests(data: Path, replica: str) -> dict[str, int]:
         }
 
 
-# --- What arrives --------------------------------------------------------------------
+# --- contents of the copy ------------------------------------------------------------
 
 
 def test_backup(shop: MovingShop, tmp_path: Path) -> None:
-    """A database's backup makes files, and one of files would make a database."""
+    """A backup of a database can be restored into files or into a database."""
     shop.files.close()
     shop.copy()
     database = replace(shop.here, engine=shop.engine)
@@ -68,7 +68,7 @@ def test_backup(shop: MovingShop, tmp_path: Path) -> None:
 
 
 def test_there_and_back(shop: MovingShop) -> None:
-    """All replicas have the tables that there were, but for time and version."""
+    """After a round trip, only the log time and the version differ."""
     shard = shop.files.groups["s1"]
     begun = shard.propose(commands.BeginCheckout("session-of-cat", "cut-off", None))
     taken = shop.files.take("s1", begun)
@@ -87,7 +87,7 @@ def test_there_and_back(shop: MovingShop) -> None:
 
 
 def test_pending_orders(shop: MovingShop) -> None:
-    """Checkouts that were cut off end as the inventory says, or would have said."""
+    """Interrupted checkouts end as the inventory decided, or would have decided."""
     files = shop.files
     taken = files.begin("bob", "s2", None)
     files.take("s2", taken)
@@ -112,10 +112,10 @@ def test_pending_orders(shop: MovingShop) -> None:
 
 
 def test_later_orders(shop: MovingShop) -> None:
-    """A shop that goes on is copied as it was when its shards were.
+    """A running shop is copied as of the moment that its shards were read.
 
-    What was taken since is in stock again, unless its item has left the catalogue; so
-    Cat's cart, which has that, stays as it is.
+    Stock that was allocated later is put back, unless its item has been removed. Cat's
+    cart contains that item, so it is not checked out.
     """
     files = shop.files
 
@@ -135,7 +135,6 @@ def test_later_orders(shop: MovingShop) -> None:
 
 
 def test_numbers(shop: MovingShop) -> None:
-    """Whatever comes later has a higher index or revision than all that there is."""
     shop.files.close()
     shop.copy()
 
@@ -150,7 +149,7 @@ def test_numbers(shop: MovingShop) -> None:
 
 
 def test_wrong_clocks(shop: MovingShop) -> None:
-    """Log time goes on where it is ahead of the database's clock; dates are right."""
+    """Log time that is ahead of the database's clock is recorded as clock skew."""
     ((now,),) = shop.sql("SELECT extract(epoch FROM now())::bigint")
     command = commands.AddToCart("session-of-bob", None, "C", 1)
     late = commands.Stamped(int(now) + 1_000_000, command)
@@ -165,7 +164,7 @@ def test_wrong_clocks(shop: MovingShop) -> None:
 
 
 def test_minority(shop: MovingShop) -> None:
-    """Of three files one may be missing; of the two left one may be damaged."""
+    """One of three files may be missing, and one of the other two damaged."""
     shop.files.close()
     for name in ("lb0", "s1r1", "s2r2", "it0"):
         (shop.here.data / f"{name}.db").unlink()
@@ -178,11 +177,10 @@ def test_minority(shop: MovingShop) -> None:
     shop.copy_back()
 
 
-# --- All or nothing ------------------------------------------------------------------
+# --- atomicity -----------------------------------------------------------------------
 
 
 def test_interrupted(shop: MovingShop) -> None:
-    """Whatever ends a copy, the next one finds nothing in its way."""
     shop.files.close()
     shop.at["it: takings"] = interrupt
     with pytest.raises(KeyboardInterrupt):
@@ -202,12 +200,12 @@ def test_interrupted(shop: MovingShop) -> None:
 def test_interrupted_table(
     shop: MovingShop, arrived: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """So it is among the rows of a table, on their way or as they are read back."""
+    """An interruption while writing or verifying rows leaves nothing behind."""
     monkeypatch.setattr(copying, "ROWS_BETWEEN_TELLING", 2)
     step = "s1: sessions, 2 rows"
 
     def interrupt_here() -> None:
-        """Do so now, or the next time."""
+        """Interrupt now while writing, or at the same step of the verification."""
         if not arrived:
             interrupt()
         shop.at[step] = interrupt
@@ -222,7 +220,7 @@ def test_interrupted_table(
 
 
 def test_lost_connection(shop: MovingShop) -> None:
-    """A server that ends the connection is quoted, and the next copy is whole."""
+    """A lost connection is reported, and the next copy succeeds."""
 
     def cut_off() -> None:
         shop.sql(
@@ -239,7 +237,7 @@ def test_lost_connection(shop: MovingShop) -> None:
 
 
 def test_early_process(shop: MovingShop) -> None:
-    """A process that starts on the database meanwhile waits for the whole shop."""
+    """A process that starts during the copy waits until it is complete."""
     waited = []
 
     def start() -> None:
@@ -258,7 +256,7 @@ def test_early_process(shop: MovingShop) -> None:
 
 
 def test_arrival(shop: MovingShop) -> None:
-    """A database that keeps something else than it was sent has no shop afterwards."""
+    """The copy is rolled back if the database alters the rows that it was sent."""
     shop.files.close()
     shop.sql("""
         CREATE FUNCTION one_more() RETURNS trigger LANGUAGE plpgsql AS
@@ -281,7 +279,7 @@ def test_arrival(shop: MovingShop) -> None:
     assert not shop.sql("SELECT 1 FROM pg_tables WHERE schemaname = 's1'")
 
 
-# --- What is refused -----------------------------------------------------------------
+# --- rejected inputs -----------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -315,7 +313,7 @@ def test_arrival(shop: MovingShop) -> None:
             lambda shop: shop.edit(
                 "it",
                 "UPDATE items SET stock = stock - 2 WHERE item = 'A'",
-                "DROP TABLE digest",  # It is counted anew, as if nothing had been.
+                "DROP TABLE digest",  # The digest is then recomputed.
             ),
             "stock is not conserved .*\nitem A: .* 16 are gone, but 14 are sold",
         ),
@@ -324,7 +322,7 @@ def test_arrival(shop: MovingShop) -> None:
 def test_unfit_files(
     shop: MovingShop, spoil: Callable[[MovingShop], Any], says: str
 ) -> None:
-    """One line says what is wrong, and the database stays as it was."""
+    """Unusable files give a one-line error and leave the database unchanged."""
     shop.files.close()
     spoil(shop)
     before = shop.sql("SELECT schemaname, tablename FROM pg_tables ORDER BY 1, 2")
@@ -337,7 +335,7 @@ def test_unfit_files(
 
 
 def test_unfit_places(shop: MovingShop) -> None:
-    """No file is made where one is, or a write-ahead log that SQLite would apply."""
+    """An empty database, an existing file or WAL, or a held lock stops the copy."""
     shop.files.close()
     with pytest.raises(ToolError, match="the database has no lb and no s1 and no s2"):
         shop.copy_back()
@@ -377,7 +375,6 @@ def test_unfit_addresses(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Nobody who looks over a shoulder learns the password."""
     (port,) = free_ports(1)
     monkeypatch.chdir(tmp_path)
 

@@ -1,4 +1,4 @@
-"""What becomes of orders goes on in a copy, there and back."""
+"""Payments, cancellations and the order feed survive a copy in both directions."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ HOUR = 3_600
 
 
 class Handled:
-    """A shop whose orders are numbered, paid, shipped and cancelled."""
+    """Drives a shop's orders through numbering, payment, shipping and cancellation."""
 
     def __init__(self, shop: MovingShop) -> None:
         self.shop, self.files = shop, shop.files
@@ -27,7 +27,7 @@ class Handled:
             group.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
 
     def order(self, user: str, shard: str, seconds: int = 0) -> CheckoutBegun:
-        """Order two of A and two of B, to be paid within so many seconds."""
+        """Order two of A and two of B, with payment due within ``seconds``."""
         terms, begun = Terms(seconds), self.files.begin(user, shard, None)
         taking = messages.taking(f"id-of-{shard}", begun, 0, terms)
         decision = self.files.groups["it"].propose(taking)
@@ -36,7 +36,7 @@ class Handled:
         return begun
 
     def cancel(self, shard: str, begun: CheckoutBegun, steps: int) -> None:
-        """Cancel an order: the shard begins, the inventory follows, the shard ends."""
+        """Run the first ``steps`` of a cancellation: begin, restock and finish."""
         log = self.files.groups[shard]
         command = commands.CancelOrder(None, None, begun.order, by="operator")
         returning = log.propose(command)
@@ -51,12 +51,12 @@ class Handled:
         self.files.groups["it"].propose(command)
 
     def stock(self) -> int:
-        """What is left of A, of which a hundred have been there."""
+        """Return the remaining stock of A, which started at 100."""
         ((stock,),) = self.shop.sql("SELECT stock FROM it.items WHERE item = 'A'")
         return int(stock)
 
     def places(self) -> list[tuple[str, int]]:
-        """Which event has which place, in turn; each event there is has one."""
+        """Return the feed as (shard, event) pairs, and check that it is complete."""
         rows = self.shop.sql("SELECT * FROM it.places ORDER BY place")
         found = []
         for place, shard, event, count in rows:
@@ -77,7 +77,7 @@ def handled(shop: MovingShop) -> Handled:
 
 
 def test_handled_orders(handled: Handled) -> None:
-    """Holds, numbers and the feed's places survive; what was cancelled is back once."""
+    """Holds, order numbers and feed offsets survive, and restocking happens once."""
     shop = handled.shop
     unpaid = handled.order("ann", "s1", HOUR)
     for steps, (user, shard) in enumerate((("bob", "s2"), ("ann", "s1")) * 2, 1):
@@ -117,10 +117,10 @@ def test_handled_orders(handled: Handled) -> None:
 
 
 def test_orders_that_are_handled_meanwhile(handled: Handled) -> None:
-    """Of a shop that goes on, the inventory may know more than the shards' copies do.
+    """The inventory's copy may be newer than the shards' copies of a running shop.
 
-    An order that is cancelled there is so in the copy; events that are missing have no
-    place, and those behind them get theirs anew.
+    An order that it has restocked is cancelled in the copy. Events that the shards'
+    copies lack are dropped from the feed, and the later ones are renumbered.
     """
     shop = handled.shop
     first, unpaid = handled.order("ann", "s1"), handled.order("bob", "s2", HOUR)

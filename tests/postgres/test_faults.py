@@ -1,4 +1,4 @@
-"""Nothing is lost or done twice, whatever ends: a process, a connection, the server."""
+"""Nothing is lost or duplicated when a process, a connection or the server fails."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def cluster(tmp_path: Path, engine: str) -> Iterator[Cluster]:
 
 @contextmanager
 def processes(tmp_path: Path, engine: str, extra: str = "") -> Iterator[Cluster]:
-    """Two processes that know nothing of each other but the database."""
+    """Run two processes that share nothing but the database."""
     extra += f"[operator]\npassword = {OPERATOR}\n"
     cluster = Cluster(tmp_path, {"lb": 2}, console=True, engine=engine, extra=extra)
     try:
@@ -49,7 +49,7 @@ def processes(tmp_path: Path, engine: str, extra: str = "") -> Iterator[Cluster]
 
 
 def test_faults(cluster: Cluster, server: Server) -> None:
-    """Customers of both processes get on after each fault, and keep what is theirs."""
+    """Customers of both processes can continue after each fault, and lose nothing."""
     crowd = Crowd(cluster.balancers, OPERATOR)
     crowd.open(6)
     try:
@@ -70,14 +70,14 @@ def test_faults(cluster: Cluster, server: Server) -> None:
 
 
 class Webhook(BaseHTTPRequestHandler):
-    """Takes every event.
+    """A webhook that accepts every event.
 
-    :cvar taken: the order of each, and how many changes it had.
+    :cvar received: the order id and the number of changes of each event.
     """
 
     taken: ClassVar[list[tuple[str, int]]] = []
 
-    def do_POST(self) -> None:  # The library's name, as below
+    def do_POST(self) -> None:  # Named by http.server, like log_message.
         event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         order = event["order"]
         self.taken.append((order["id"], len(order.get("changes") or ())))
@@ -85,11 +85,11 @@ class Webhook(BaseHTTPRequestHandler):
         self.end_headers()
 
     def log_message(self, *_: object) -> None:
-        """Say nothing."""
+        """Suppress the access log."""
 
 
 def test_deliveries(tmp_path: Path, engine: str) -> None:
-    """One process at a time sends the feed, and another one goes on where it ends."""
+    """One process at a time sends the feed, and another takes over when it dies."""
     taken = Webhook.taken
     taken.clear()
     server = ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
@@ -125,7 +125,7 @@ def test_deliveries(tmp_path: Path, engine: str) -> None:
 
 
 def test_waiting(cluster: Cluster, server: Server, engine: str) -> None:
-    """Nor does anything end where the database waits: for a standby, or for a lock."""
+    """Processes survive while the database waits for a standby or for a lock."""
     standbys = "ALTER SYSTEM SET synchronous_standby_names = '{}'"
     waits = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
     crowd = Crowd(cluster.balancers, OPERATOR)
@@ -157,7 +157,7 @@ def test_waiting(cluster: Cluster, server: Server, engine: str) -> None:
 
 
 def test_failover(tmp_path: Path) -> None:
-    """A standby takes the primary's place, and has all that was acknowledged."""
+    """A promoted synchronous standby has every acknowledged write."""
     with folder() as made:
         primary, standby = (
             Server(made, port, f"n{n}") for n, port in enumerate(free_ports(2))
@@ -191,7 +191,6 @@ def test_failover(tmp_path: Path) -> None:
 
 
 def test_readiness(cluster: Cluster, server: Server) -> None:
-    """A console on its own is ready while the database answers."""
 
     def status() -> int:
         asked = HTTPConnection("127.0.0.1", cluster.console_port)

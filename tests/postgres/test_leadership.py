@@ -1,4 +1,4 @@
-"""One process at a time leads, and another one takes over."""
+"""One process at a time holds the leader's lock, and another takes over."""
 
 from __future__ import annotations
 
@@ -23,9 +23,10 @@ WHERE locktype = 'advisory' AND database =
 
 
 class LeadershipTests(TestCase):
-    """Each on a database of its own.
+    """Each test has its own database.
 
-    :ivar told: who began, and who ended (with a minus), in turn.
+    :ivar events: in order, the name of each elected process, or ``-name`` when it
+        stepped down.
     """
 
     @pytest.fixture(autouse=True)
@@ -34,7 +35,7 @@ class LeadershipTests(TestCase):
         self.told: list[str] = []
 
     async def stand(self, name: str) -> Leadership:
-        """Start a process that would lead."""
+        """Start a candidate process."""
         connections = Connections(reactor, deferToThread, self.engine)
         self.addCleanup(connections.stop)
         await connections.prepare(lambda _: None)
@@ -55,7 +56,7 @@ class LeadershipTests(TestCase):
             await deferLater(reactor, 0.01)
 
     async def test_another_takes_over(self) -> None:
-        """Where the leader's connection is lost, and where its process stops."""
+        """Another process takes over when the leader loses its connection or stops."""
         await self.stand("a")
         await self.until("a")
         b: Any = await self.stand("b")
@@ -63,7 +64,7 @@ class LeadershipTests(TestCase):
         self.assertEqual(int(cut), 1)
         while len(self.told) < 3:
             await deferLater(reactor, 0.01)
-        # The database may free the lock before it tells the one who had it.
+        # The database may release the lock before the old leader notices.
         self.assertEqual([self.told[0], *sorted(self.told[1:])], ["a", "-a", "b"])
         self.told.clear()
         b.stop()

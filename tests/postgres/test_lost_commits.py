@@ -45,7 +45,7 @@ class RestoreTests(TestCase):
 
     @pytest.fixture(autouse=True)
     def _servers(self, server: object) -> Iterator[None]:
-        """Asks for ``server`` only to be skipped where there is no PostgreSQL."""
+        """Request ``server`` only so that the test is skipped without PostgreSQL."""
         with pair() as (self.first, self.second):
             self.first.database("shop")
             hosts = f"127.0.0.1:{self.first.port},127.0.0.1:{self.second.port}"
@@ -66,7 +66,7 @@ class RestoreTests(TestCase):
         self.first.run("pg_restore", *self.first.target, *options, "dump")
 
     async def sell_after_losing(self, shop: Shop, lost: Sale) -> Sale:
-        """Sell again, and check that nothing known of the lost sale refers to it."""
+        """Sell again, and check that the new sale reuses nothing of the lost one."""
         new = await sell(shop)
         shard, inventory = shop.groups["s1"], shop.groups["it"]
         payment = ConfirmPayment(None, None, lost.order.id, 100, "late", by="bank")
@@ -90,7 +90,7 @@ class RestoreTests(TestCase):
 
     @pytest.mark.standard
     async def test_dump(self) -> None:
-        """Neither the server nor any connection ends here."""
+        """The restore is noticed although the server and its connections stay up."""
         shop = await self.shop()
         await sell(shop)
         self.dump()
@@ -115,7 +115,7 @@ class RestoreTests(TestCase):
         self.assertGreater((await sell(shop)).order.number, ORDERS_A_DAY_MAX)
 
     async def test_dump_of_an_earlier_release(self) -> None:
-        """It has no heartbeat, and cannot be told from an upgrade."""
+        """Such a dump has no heartbeat, so restoring it looks like an upgrade."""
         shop = await self.shop()
         await sell(shop)
         self.dump()
@@ -174,7 +174,7 @@ class RestoreTests(TestCase):
         await self.check_loss(shop, lost)
 
     async def test_copy_of_a_stopped_server(self) -> None:
-        """Only its age tells it from a restart."""
+        """Only the age of its heartbeat distinguishes such a copy from a restart."""
         shop = await self.shop()
         await sell(shop)
         self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 3600", "shop")

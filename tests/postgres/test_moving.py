@@ -1,4 +1,4 @@
-"""A shop moves into a database, and back, and nobody who shops there loses anything."""
+"""A real cluster is copied into a database and back, and customers lose nothing."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def check(cluster: Cluster, *options: str) -> str:
 
 
 def events(operator: Customer, after: str = "") -> list[tuple[str, str]]:
-    """The cursor and the order of each event behind a cursor."""
+    """Return the cursor and the order id of each event after a cursor."""
     found: list[tuple[str, str]] = []
     while True:
         args = {"limit": 1_000, **({"after": after} if after else {})}
@@ -38,7 +38,6 @@ def events(operator: Customer, after: str = "") -> list[tuple[str, str]]:
 
 
 def test_move(tmp_path: Path, engine: str) -> None:
-    """Customers go on with their carts, sessions and keys, there and back."""
     with running(tmp_path / "cluster", GROUPS) as cluster:
         path = cluster.folder / "cartnet.ini"
         replicas = path.read_text()
@@ -60,7 +59,7 @@ def test_move(tmp_path: Path, engine: str) -> None:
             crowd.shop_on()
             assert dora.call("checkout", key="once") == order
             dora.log_in()
-            # Beside those who shop on, as a rehearsal.
+            # Rehearse the way back while customers are still shopping.
             ours = cluster.folder / "replicas.ini"
             ours.write_text(replicas)
             out = ("--from", engine, "--data", "rehearsal")
@@ -90,8 +89,7 @@ def test_move(tmp_path: Path, engine: str) -> None:
 
 
 def test_released(tmp_path: Path, engine: str) -> None:
-    """The first release's files may move as they are, and checkouts that were cut off
-    end on the way."""
+    """The first release's files can be copied as they are, with pending checkouts."""
     with running(tmp_path / "cluster", ports=PORTS) as cluster:
         unpack(cluster.folder)
         assert "16 orders placed and 3 pending" in check(cluster)
@@ -104,7 +102,6 @@ def test_released(tmp_path: Path, engine: str) -> None:
 
 
 def test_running(tmp_path: Path, engine: str) -> None:
-    """A shop that goes on meanwhile is copied whole."""
     with running(tmp_path / "cluster", GROUPS) as cluster:
         cluster.start_all()
         with cluster.crowd(4) as crowd:

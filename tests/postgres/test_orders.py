@@ -1,4 +1,4 @@
-"""What becomes of orders in a database, whatever is done at the same time."""
+"""Orders on PostgreSQL stay consistent under concurrent commands."""
 
 from __future__ import annotations
 
@@ -31,21 +31,21 @@ def at_once(done: Iterable[Coroutine[Any, Any, Any]]) -> Deferred[list[Any]]:
 
 
 class OrderTests(TestCase):
-    """Each on a database of its own."""
+    """Each test has its own database."""
 
     @pytest.fixture(autouse=True)
     def _database(self, server: Server, engine: str) -> None:
         self.server, self.engine = server, engine
 
     async def shop(self, terms: Terms = SOLD_ON) -> Shop:
-        """One process of the shop; the next one has the same."""
+        """Start another process on this test's database."""
         made = Shop(self.engine, terms)
         self.addCleanup(made.connections.stop)
         await made.open()
         return made
 
     async def events(self, shop: Shop) -> list[Order]:
-        """All of the feed, read as its readers do it: none is missing."""
+        """Read the whole feed as a subscriber does, and check that it has no gaps."""
 
         def then(part: Part, tables: Tables) -> list[Order]:
             return list(orders.events(tables, part.after, part.through))
@@ -67,7 +67,7 @@ class OrderTests(TestCase):
 
     @pytest.mark.standard
     async def test_each_order_has_one_place_in_the_feed(self) -> None:
-        """And one number, however many are placed at once by several processes."""
+        """Concurrent orders from several processes get unique numbers and offsets."""
         processes = [await self.shop(), await self.shop()]
         await processes[0].groups["it"].propose(inventory_commands.SetStock("A", 1_000))
         shoppers = await at_once(
@@ -83,7 +83,6 @@ class OrderTests(TestCase):
 
     @pytest.mark.standard
     async def test_what_a_checkout_costs(self) -> None:
-        """Three ways to the database and back, whatever the shop's terms are."""
         for terms in (SOLD_ON, TO_BE_PAID):
             shop = await self.shop(terms)
             shopper = await shop.shopper()
@@ -94,7 +93,7 @@ class OrderTests(TestCase):
 
     @pytest.mark.standard
     async def test_what_payments_and_marks_cost(self) -> None:
-        """Two ways there and back, and none while others wait for the counters."""
+        """No round trip happens while the shared counters are locked."""
         shop = await self.shop(TO_BE_PAID)
         order = await (await shop.shopper()).order()
         for command in (
@@ -105,7 +104,7 @@ class OrderTests(TestCase):
             self.assertEqual(trips, 2)
 
     async def trips(self, ask: Any, *arguments: Any) -> int:
-        """How often something waits for the database."""
+        """Call a function, and return the number of its round trips to the database."""
         waited = []
         there = Connection.ask
 
@@ -119,7 +118,7 @@ class OrderTests(TestCase):
         return len(waited)
 
     async def test_the_first_of_payment_cancellation_and_expiry_counts(self) -> None:
-        """Stock goes back once or not at all, and what was paid in vain is due."""
+        """Stock is returned at most once, and a late payment is due for a refund."""
         processes = [await self.shop(TO_BE_PAID), await self.shop(TO_BE_PAID)]
         shoppers = await at_once(processes[0].shopper() for _ in range(30))
         unpaid = await at_once(each.order(quantity=2) for each in shoppers)
@@ -162,7 +161,7 @@ class OrderTests(TestCase):
         )
 
     async def test_stock_of_a_cancelled_order_goes_back_once(self) -> None:
-        """However often it is cancelled, at once or again, by whom ever."""
+        """Concurrent and repeated cancellations restock an order only once."""
         shop = await self.shop()
         order = await (await shop.shopper()).order("B", 7)
         self.assertEqual(await shop.stock("B"), 93)
@@ -177,7 +176,7 @@ class OrderTests(TestCase):
         self.assertEqual(await shop.stock("B"), 100)
 
     async def test_an_order_that_nobody_pays_ends_by_itself(self) -> None:
-        """Whichever process notices, or several do; those that are paid stay."""
+        """Unpaid orders expire once, even if several processes clean up together."""
         processes = [await self.shop(TO_BE_PAID), await self.shop(TO_BE_PAID)]
         shop = processes[0]
         unpaid = [await (await shop.shopper(name)).order() for name in ("s1", "s2")]

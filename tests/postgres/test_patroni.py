@@ -28,7 +28,7 @@ pytestmark = pytest.mark.skipif(
 
 @contextmanager
 def started(server: Server, *command: str) -> Iterator[subprocess.Popen[bytes]]:
-    """Run a program as the server's user, in its folder."""
+    """Run a program as the server's user, in the server's directory."""
     with (
         (server.folder / f"{command[0]}-{server.node}.log").open("ab") as log,
         subprocess.Popen(
@@ -47,7 +47,7 @@ def started(server: Server, *command: str) -> Iterator[subprocess.Popen[bytes]]:
 
 
 class Host:
-    """One PostgreSQL and the Patroni that runs it."""
+    """One PostgreSQL server and the Patroni that runs it."""
 
     def __init__(self, made: Path, name: str, etcd_port: int) -> None:
         port, self._api_port = free_ports(2)
@@ -89,7 +89,7 @@ class Host:
         self._running.enter_context(command)
 
     def crash(self) -> None:
-        """End both at once, so that Patroni cannot hand over."""
+        """Kill Patroni and the server together, so that Patroni cannot hand over."""
         self._running.close()
         if self.server.runs:
             self.server.control("stop", "-m", "immediate")

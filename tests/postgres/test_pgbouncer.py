@@ -45,7 +45,7 @@ SELECT (SELECT count(*) FROM pg_prepared_statements),
 
 @pytest.fixture
 def pooled(server: Server, engine: str) -> Iterator[str]:
-    """The address of an empty database behind PgBouncer."""
+    """Return the URL of an empty database behind PgBouncer."""
     program = shutil.which("pgbouncer") or shutil.which("pgbouncer", path="/usr/sbin")
     if program is None:
         pytest.skip("there is no PgBouncer here")

@@ -1,4 +1,4 @@
-"""``/readyz`` and the log say why the database is of no use."""
+"""``/readyz`` and the log explain why the database is unusable."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def wait_for_readyz(cluster: Cluster, status: int, text: str = "") -> None:
 
 @pytest.mark.standard
 def test_read_only(tmp_path: Path, server: Server, engine: str) -> None:
-    """Managed databases do this when their disk is nearly full."""
+    """Managed databases become read-only when their disk is nearly full."""
     with process(tmp_path, engine) as cluster:
         wait_for_readyz(cluster, 200)
         server.sql("ALTER SYSTEM SET default_transaction_read_only = on")
@@ -71,7 +71,7 @@ def test_synchronous_standby_away(tmp_path: Path) -> None:
 def test_refused_functions_are_logged(
     tmp_path: Path, server: Server, engine: str
 ) -> None:
-    """The shop works without them, so only the log can tell."""
+    """The shop works without these functions, so only the log shows the problem."""
     database = engine.rpartition("/")[2]
     server.sql(
         f"CREATE ROLE limited LOGIN; GRANT ALL ON DATABASE {database} TO limited;"

@@ -1,4 +1,4 @@
-"""``cartnet restore`` into a database, and the files that a database's copy makes."""
+"""``cartnet restore`` into a database, and the files that are copied out of one."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def buy(customer: Customer) -> str:
 
 @pytest.mark.standard
 def test_restore_and_shop(tmp_path: Path, engine: str) -> None:
-    """The command fills the database that the configuration names, once."""
+    """The command fills the configured database, and refuses to do so twice."""
     backup = str(tmp_path / "shop.backup")
     with running(tmp_path / "files", GROUPS) as cluster:
         cluster.start_all()
@@ -60,7 +60,7 @@ def test_restore_and_shop(tmp_path: Path, engine: str) -> None:
 
 
 def test_copy_fences(shop: MovingShop) -> None:
-    """Files from a database outrank the replicas that the shop once ran on."""
+    """Files copied from a database fence off the shop's earlier replicas."""
     shop.files.close()
     shop.copy()
     before = int(time.time())

@@ -13,8 +13,10 @@ EXTRA = "[shard:s1]\n[shard:s2]\n[backup]\nfolder = daily\n"
 
 
 def test_backups(tmp_path: Path, engine: str) -> None:
-    """A scheduled backup is reported, verifies, and has the pictures of the folder that
-    ``--data`` named. Without a shard's section no backup is made."""
+    """A scheduled backup verifies, and includes the pictures under ``--data``.
+
+    No backup is made if the configuration omits a shard.
+    """
     with running(
         tmp_path / "shop", {"lb": 1}, console=True, engine=engine, extra=EXTRA
     ) as cluster:

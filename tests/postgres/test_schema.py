@@ -1,4 +1,4 @@
-"""The database's tables: made, and raised to a release's version beside the others."""
+"""Creating the tables, and migrating them while older processes keep running."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def connection(engine: str) -> Any:
 def test_a_later_release_adds_what_it_has_besides(
     connection: Any, server: Server, engine: str
 ) -> None:
-    """Rows stay, and processes of the release before go on reading and writing."""
+    """Rows are kept, and the previous release can still read and write them."""
     write = (
         "INSERT INTO s1.orders (log_index, order_id, username) VALUES (%s, 's', 'a')"
     )
@@ -78,7 +78,7 @@ def test_a_later_release_adds_what_it_has_besides(
 
 
 def test_a_start_that_was_cut_off_goes_on(connection: Any) -> None:
-    """Where a database keeps what was made in a transaction that has failed."""
+    """Some databases keep the tables that a failed transaction created."""
     columns = connection.execute(COLUMNS).fetchall()
     connection.execute("DELETE FROM it.machine; DROP TABLE it.takings")
     schema.create(TOPOLOGY, connection)
@@ -89,7 +89,7 @@ def test_a_start_that_was_cut_off_goes_on(connection: Any) -> None:
 
 
 def test_a_start_between_two_shards_goes_on(connection: Any) -> None:
-    """Until the shop has begun, a shard that is missing has yet to be made."""
+    """Until the inventory exists, a missing shard is created rather than rejected."""
     lb, _, it = TOPOLOGY.groups
     s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
     connection.execute("DROP SCHEMA it CASCADE")
@@ -99,7 +99,7 @@ def test_a_start_between_two_shards_goes_on(connection: Any) -> None:
 
 
 def test_other_shards_are_refused(connection: Any) -> None:
-    """Their customers could not be served, or not by all processes."""
+    """With other shards, some customers could not be served by every process."""
     lb, _, it = TOPOLOGY.groups
     s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
     for groups in ((lb, *TOPOLOGY.shards, s2, it), (lb, s2, it)):

@@ -1,4 +1,4 @@
-"""Sessions that end by idleness, in a database."""
+"""The idle timeout of sessions on PostgreSQL."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class SessionTests(TestCase):
         self.engine = engine
 
     async def test_kept_and_ended(self) -> None:
-        """One stands while it is kept; then it ends, and is forgotten."""
+        """A session is valid while it is extended, then expires and is deleted."""
         shop = Shop(self.engine, Terms())
         self.addCleanup(shop.connections.stop)
         await shop.open()

@@ -1,4 +1,4 @@
-"""The database's connections in the reactor's hands, and transactions over them."""
+"""Tests for the connection pool, pipelined transactions and notifications."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ALL = b"SELECT id, name FROM things ORDER BY id"
 
 
 class TransactionTests(TestCase):
-    """Each on a database of its own."""
+    """Each test has its own database."""
 
     @pytest.fixture(autouse=True)
     def _database(self, server: Server, engine: str) -> None:
@@ -49,7 +49,7 @@ class TransactionTests(TestCase):
         return await self.run_in(connections, act, READ)
 
     async def test_what_is_read_decides_what_is_written(self) -> None:
-        """Rows come as they are needed, whatever was written before."""
+        """Reads and writes can alternate, and each read sees the earlier writes."""
         connections = await self.connections()
 
         def act(transaction: Transaction) -> int:
@@ -66,7 +66,7 @@ class TransactionTests(TestCase):
         )
 
     async def test_many_rows_in_one_statement(self) -> None:
-        """Whatever they hold."""
+        """Array parameters carry quotes, backslashes and NULL intact."""
         connections = await self.connections()
         texts = ['a "quoted" {one}, \\ and\n a line', "", "NULL", None, "ü€😀", "'"]
         texts += [f"row {n}" for n in range(5_000)]
@@ -83,7 +83,7 @@ class TransactionTests(TestCase):
         self.assertEqual(found, list(zip(numbers, texts, strict=True)))
 
     async def test_what_the_commit_says_counts(self) -> None:
-        """Also where all that was written has been answered before."""
+        """A deferred constraint can fail the commit after all statements passed."""
         connections = await self.connections()
         self.server.sql(
             "ALTER TABLE things ADD CONSTRAINT one UNIQUE (name)"
@@ -102,7 +102,7 @@ class TransactionTests(TestCase):
 
     @pytest.mark.standard
     async def test_an_error_undoes_all(self) -> None:
-        """Whoever raises it: the connection serves the next one."""
+        """An error in SQL or in Python rolls back, and the connection is reused."""
         connections = await self.connections()
 
         def doubled(transaction: Transaction) -> None:
@@ -126,7 +126,7 @@ class TransactionTests(TestCase):
 
     @pytest.mark.standard
     async def test_whoever_is_cut_off_hears_of_it(self) -> None:
-        """Also whoever waits for a lock; whether it was done is known where it is."""
+        """A read that is waiting for a lock fails too, and its outcome is known."""
         connections = await self.connections()
         holding: Deferred[None] = Deferred()
 
@@ -149,7 +149,7 @@ class TransactionTests(TestCase):
         self.assertEqual(await self.rows(connections), [])
 
     async def test_whoever_gives_up_keeps_the_turn(self) -> None:
-        """So the database has no more to do than it was meant to; reads go on."""
+        """Cancelled writes do not free their slots early, and reads still proceed."""
         connections = await self.connections()
 
         def act(transaction: Transaction) -> None:
@@ -180,7 +180,6 @@ class TransactionTests(TestCase):
 
     @pytest.mark.standard
     async def test_news(self) -> None:
-        """One process hears what another tells, and not what it tells itself."""
         heard: list[str] = []
         first: Deferred[str] = Deferred()
         here, there = (

@@ -8,8 +8,10 @@ from tests.postgres.test_copy_orders import Handled
 
 
 def test_mail_of_a_missing_event(shop: MovingShop) -> None:
-    """The inventory may know more than the shard's copy. The missing event's place is
-    given again, so its mail must not stay there."""
+    """The mail of an event that the shard's copy lacks is dropped.
+
+    The event's feed offset will be reused, and must not inherit the mail.
+    """
     handled, inventory = Handled(shop), shop.files.groups["it"]
     inventory.propose(NoteReceiver("mail"))
     order = handled.order("ann", "s1").order

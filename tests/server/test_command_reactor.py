@@ -1,4 +1,4 @@
-"""A tool's reactor."""
+"""Tests for the reactor that runs a single command."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ except KeyboardInterrupt:
 
 class ReactingTests(SynchronousTestCase):
     def test_interrupted_afterwards(self) -> None:
-        """Once its reactor has ended Ctrl-C ends a tool, as it does any other."""
+        """After the reactor has stopped, Ctrl-C still interrupts the command."""
         process = subprocess.run(
             [sys.executable, "-c", AFTERWARDS],
             capture_output=True,
@@ -53,7 +53,7 @@ class ReactingTests(SynchronousTestCase):
         self.assertIn("KeyboardInterrupt", process.stderr)
 
     def test_interrupted_meanwhile(self) -> None:
-        """A tool tidies up there and then, not while Python ends."""
+        """An interrupted command cleans up at once, not at interpreter shutdown."""
         command = [sys.executable, "-c", MEANWHILE]
         ran = subprocess.run(command, capture_output=True, text=True, check=False)
 

@@ -1,4 +1,4 @@
-"""A process: a start that fails is told, and everything stops in order and in time."""
+"""A process reports a failed start, and stops its parts in order and in time."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from tests.replication.replica.listening import logger, seams
 
 
 class Ending:
-    """A part of a process, which says when it stops.
+    """A fake console or supervisor, which records when it is stopped.
 
-    :ivar ended: fires when it has stopped.
-    :ivar names: of its replicas.
+    :ivar ended: the test fires this to let the stop finish.
+    :ivar names: the names of its replicas.
     """
 
     names = ("s1r0",)
@@ -40,10 +40,8 @@ class Ending:
 
 
 class StartTests(SynchronousTestCase):
-    """A start that goes wrong in a way that nobody has thought of."""
-
     def test_unexpected(self) -> None:
-        """The terminal is told in one line, and the log has the traceback."""
+        """The terminal gets one line, and the log gets the traceback."""
         err = io.StringIO()
         self.patch(sys, "__stderr__", err)
         logged: list[LogEvent] = []
@@ -75,7 +73,7 @@ class StartTests(SynchronousTestCase):
 
 
 class StopTests(SynchronousTestCase):
-    """Replicas beside a console."""
+    """Stopping a process that runs both replicas and a console."""
 
     def setUp(self) -> None:
         self.clock = Clock()
@@ -98,7 +96,7 @@ class StopTests(SynchronousTestCase):
         self.stopping = process.stopService()
 
     def test_console_first(self) -> None:
-        """The console has the replicas at its service, but not for long."""
+        """The replicas keep serving a stopping console, but only until a timeout."""
         self.assertEqual(self.events, ["console stops"])
 
         self.clock.advance(CONSOLE_ALONE_SECONDS_MAX)
@@ -110,14 +108,12 @@ class StopTests(SynchronousTestCase):
         self.assertEqual(self.events[-1], "links")
 
     def test_console_at_once(self) -> None:
-        """Replicas stop as soon as the console has."""
         self.console.ended.callback(None)
 
         self.assertEqual(self.events, ["console stops", "replicas stops", "links"])
         self.successResultOf(self.stopping)
 
     def test_broken_console(self) -> None:
-        """A console that breaks at its end keeps no replica from its own."""
         self.console.ended.errback(ZeroDivisionError("a mistake"))
 
         self.assertEqual(self.events, ["console stops", "replicas stops", "links"])

@@ -1,4 +1,4 @@
-"""What the operating system is asked for."""
+"""Tests for the socket options and name handling of the real network."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.system.clusters import free_ports
 
 
 class Greeted(Protocol):
-    """Knows its other end's connection once it is made."""
+    """Fires a Deferred with its transport once it is connected."""
 
     def __init__(self, made: Deferred[Any]) -> None:
         self._made = made
@@ -38,7 +38,7 @@ class SocketNetworkTests(TestCase):
     """Connections over loopback."""
 
     async def connected(self) -> tuple[socket.socket, socket.socket]:
-        """Connect; return the sockets of who has dialled and of who has listened."""
+        """Connect, and return the client's socket and the server's socket."""
         network = SocketNetwork(reactor)
         (number,) = free_ports(1)
         address = f"127.0.0.1:{number}"
@@ -53,7 +53,7 @@ class SocketNetworkTests(TestCase):
         return client.transport.getHandle(), there.getHandle()
 
     async def test_a_dead_host_ends_a_connection(self) -> None:
-        """Where the system can, what stays unacknowledged ends the connection."""
+        """TCP_USER_TIMEOUT is set, on systems that have it."""
         client, _ = await self.connected()
 
         option = getattr(socket, "TCP_USER_TIMEOUT", None)
@@ -62,7 +62,7 @@ class SocketNetworkTests(TestCase):
             self.assertEqual(milliseconds, 1000 * UNACKNOWLEDGED_SECONDS_MAX)
 
     async def test_a_dead_host_is_probed_for(self) -> None:
-        """At both ends keep-alive has a pace that tells a dead host soon."""
+        """Both ends have keep-alive timers that detect a dead host quickly."""
         idle = "TCP_KEEPIDLE" if hasattr(socket, "TCP_KEEPIDLE") else "TCP_KEEPALIVE"
 
         for end in await self.connected():
@@ -74,8 +74,7 @@ class SocketNetworkTests(TestCase):
             self.assertEqual(pace, [*expected, KEEP_ALIVE_PROBES_MAX])
 
     async def test_a_host_with_several_addresses(self) -> None:
-        """A replica is found at whichever address it listens on; where it does at none,
-        the host has refused."""
+        """All of a host's addresses are tried before a connection is refused."""
         (number,) = free_ports(1)
         names = Names(reactor, lambda host: ("127.0.0.1", "::1"))
         network = SocketNetwork(reactor, {"shop": "::1"}, names)

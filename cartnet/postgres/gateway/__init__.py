@@ -1,7 +1,7 @@
-"""A balancer whose groups are answered in its own process, since a database has them.
+"""A stateless balancer, which serves all groups in its own process from PostgreSQL.
 
 Read in this order::
 
-    local_client.py  a group as its clients reach it, without a connection
-    gateway.py       the port, and the groups behind it
+    local_client.py  a group client that calls the handlers directly
+    gateway.py       the balancer's port, status and lifecycle
 """

@@ -1,4 +1,4 @@
-"""A balancer that holds nothing: one port, with all groups behind it."""
+"""A stateless balancer, which serves all groups on one port."""
 
 from __future__ import annotations
 
@@ -33,8 +33,11 @@ if TYPE_CHECKING:
 
 
 class Front:
-    """One incarnation, as :class:`~cartnet.supervisor.interfaces.HostedReplica`
-    says."""
+    """Stands in for a balancer replica when the shop is stored in PostgreSQL.
+
+    It implements :class:`~cartnet.supervisor.interfaces.HostedReplica`, so the
+    supervisor starts and stops it like a replica. Each restart creates a new instance.
+    """
 
     begins_anew = tries_again = False
     waits: str | None = None
@@ -52,11 +55,11 @@ class Front:
         supervise: Callable[[Supervise], Deferred[object]],
         logger: Logger,
     ) -> None:
-        """
-        :param store: of the balancers' group.
-        :param calls: what balancers answer; they outlive this.
-        :param opened: fires once they can.
-        :param supervise: does what another process asks of this one's supervisor.
+        """:param store: the store of the balancers' group.
+        :param calls: the balancers' call handlers, which survive a restart of the
+            gateway.
+        :param open_groups: returns a Deferred that fires once the handlers are usable.
+        :param supervise: runs a supervisor command that another process has sent.
         """
         self.name = name
         self.failed: Deferred[Any] = Deferred()
@@ -81,11 +84,14 @@ class Front:
         self._port: IListeningPort | None = None
         self._listener = Listener(self, seams, logger, request_timeout, self.gate)
 
-    # --- life ------------------------------------------------------------------------
+    # --- lifecycle -------------------------------------------------------------------
 
     def claim(self) -> None:
-        """:raises cartnet.replication.storage.owner.StartError: the port is not to be
-        had."""
+        """Start listening on the port.
+
+        :raises cartnet.replication.storage.owner.StartError: if the port is
+            unavailable.
+        """
         self._port = take_port(
             self._seams.network, self.name, self._address, self._listener.factory
         )
@@ -120,7 +126,7 @@ class Front:
         stopped = None if port is None else port.stopListening()
         return succeed(None) if stopped is None else stopped
 
-    # --- what the supervisor asks ----------------------------------------------------
+    # --- called by the supervisor ----------------------------------------------------
 
     def status(self) -> Status:
         leads = self._store.leader is not None
@@ -129,7 +135,7 @@ class Front:
             self._address,
             self._store.group.name,
             self.gate.state,
-            # In no term: there is none, so that it is told from a replica.
+            # The term is left unset, which distinguishes a gateway from a replica.
             role="leader" if leads else "candidate",
             leader=self.name if leads else None,
             connections=self._listener.connections,
@@ -142,7 +148,7 @@ class Front:
     def transfer(self, target: str) -> NoReturn:
         raise Refused("conflict", "nobody leads here: the database has the shop")
 
-    # --- what the listener asks ------------------------------------------------------
+    # --- called by the listener ------------------------------------------------------
 
     def identity(self) -> Identity:
         return self._identity

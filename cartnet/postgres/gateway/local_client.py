@@ -1,4 +1,4 @@
-"""A group that this process answers for itself, as calls reach it."""
+"""A client for a group whose handlers run in this process."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def _raw(value: object) -> msgspec.Raw:
 
 @dataclass(frozen=True)
 class _Here:
-    """The caller: this process itself."""
+    """The caller of every local call: this process, which is trusted."""
 
     trusted: bool = True
     address: str = ""
@@ -43,10 +43,10 @@ _HERE: Final = _Here()
 
 
 class LocalClient:
-    """Hands calls to those who answer them, with nothing in between.
+    """Implements the group client's interface by calling the handlers directly.
 
-    :ivar group: whose calls they are.
-    :ivar calls: who answers them.
+    :ivar group: the group that is called.
+    :ivar calls: the group's call handlers.
     """
 
     def __init__(self, group: Group, calls: Calls, clock: IReactorTime) -> None:
@@ -66,7 +66,11 @@ class LocalClient:
         resend: bool,
         deadline: float | None = None,
     ) -> Deferred[msgspec.Raw]:
-        """Do a call, or fail as the group refuses it, whose deadline counts."""
+        """Run a call and return its response as JSON.
+
+        ``resend`` and ``deadline`` are ignored: the store does its own retries and
+        timeouts.
+        """
         asked = self.ask(call, args, session=session, key=key, stale=stale)
         return asked.addCallback(_raw)
 
@@ -79,7 +83,7 @@ class LocalClient:
         key: str | None = None,
         stale: bool = False,
     ) -> Deferred[object]:
-        """Do a call, and leave its answer as it is."""
+        """Run a call and return its response without encoding it."""
         args = NO_ARGUMENTS if args is None else _raw(args)
         return self.calls.call(Request(0, call, args, session, key, stale), _HERE)
 
@@ -92,7 +96,7 @@ class LocalClient:
         session: str | None = None,
         timeout: float | None = None,
     ) -> msgspec.Raw:
-        """:raises Refused: a group that a database has is without members."""
+        """Fail with ``unavailable``, since a group in PostgreSQL has no replicas."""
         raise Refused("unavailable", f"{self.group.name} has no members")
 
     def watch(
@@ -105,8 +109,11 @@ class LocalClient:
         session: str | None = None,
         on_end: Callable[[Refused], None] | None = None,
     ) -> Following:
-        """Follow a feed, as :meth:`cartnet.replication.client.group.GroupClient.watch`
-        does."""
+        """Subscribe to a feed.
+
+        See :meth:`cartnet.replication.client.group.GroupClient.watch` for the
+        parameters.
+        """
         feed = _Feed(
             self, self._clock, call, resume, session, on_event, on_state, on_end
         )
@@ -116,20 +123,20 @@ class LocalClient:
         return feed
 
     def renew(self) -> None:
-        """Have all feeds begin anew: what they follow may be another one by now."""
+        """Resubscribe all watches, since the database may have been replaced."""
         for feed in list(self._feeds):
             feed.leave()
 
     def stop(self) -> None:
-        """End all feeds."""
+        """Stop all watches."""
         for feed in self._feeds:
             feed.stop()
 
 
 class _Feed:
-    """A feed that is followed, and its own sink.
+    """A watch on a local feed. It is also the sink that the feed writes to.
 
-    :ivar stopped: nothing more will come of it.
+    :ivar stopped: whether the watch has ended and will deliver no more events.
     """
 
     writable = True
@@ -160,7 +167,7 @@ class _Feed:
         self._again: IDelayedCall | None = None
 
     def begin(self) -> None:
-        """Ask for it, until it is had."""
+        """Subscribe, and keep retrying until that succeeds."""
         self._again = None
         asking = self._asking = self._client.ask(
             self._call, self._resume(), session=self._session
@@ -196,7 +203,7 @@ class _Feed:
         self._on_end(refused)
 
     def leave(self) -> None:
-        """Ask anew for what has come since."""
+        """Cancel the subscription, and subscribe again from the last position."""
         subscription, self._subscription = self._subscription, None
         if subscription is not None:
             subscription.cancel()

@@ -1,6 +1,7 @@
-"""What is forgotten of people: of guests once they have left, and of deleted accounts.
+"""Erases the personal data of deleted accounts, and of guests who have left.
 
-Orders stay, for the shop has to account for them; who ordered is forgotten.
+Orders are kept for the shop's accounting, but a deleted account's orders are
+anonymised.
 """
 
 from __future__ import annotations
@@ -30,8 +31,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 GUEST: Final = "~"
-"""What a guest's username begins with, and no other. Alone it stands for everybody
-whose account has been deleted."""
+"""The prefix of every guest's username, which no account may use.
+
+On its own, it is the username that the orders of deleted accounts are given.
+"""
 
 _SHOWN_MAX: Final = 10
 
@@ -42,18 +45,18 @@ _UNDER_WAY: Final = (
     " OR log_index IN (SELECT log_index FROM payments WHERE due = 1))"
     " ORDER BY log_index LIMIT ?"
 )
-"""The search for orders whose shopper the shop still needs to know."""
+"""Selects a user's open orders, for which the shop still needs their details."""
 
 _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
 
 def is_guest(username: str) -> bool:
-    """Whether somebody shops without an account."""
+    """Return whether a username belongs to a customer without an account."""
     return username.startswith(GUEST)
 
 
 def left(tables: Tables, username: str) -> None:
-    """Forget a guest whose session has ended; others stay."""
+    """Erase a guest whose session has ended. Do nothing for a registered user."""
     if not is_guest(username):
         return
     cart = carts.find(tables, username)
@@ -64,8 +67,11 @@ def left(tables: Tables, username: str) -> None:
 
 
 def delete(tables: Tables, now: int, username: str) -> AccountDeleted | Refusal:
-    """Forget somebody, unless the shop still needs to know them: some orders at a time,
-    and at last the account."""
+    """Anonymise a batch of a user's orders, and after the last one delete the account.
+
+    The command is rejected while the user has open orders. The caller repeats it until
+    the result says that it is done.
+    """
     if username == GUEST:
         return AccountDeleted(done=True)
     needed = tables.select(
@@ -93,7 +99,7 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | Refusal:
 
 
 def forget(tables: Tables, username: str) -> None:
-    """Forget all of somebody but orders."""
+    """Remove all of a user's data except their orders."""
     idempotency.forget_user(tables, username)
     found = [
         tables.get(Account, username),

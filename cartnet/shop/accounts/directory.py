@@ -1,8 +1,8 @@
-"""The directory: which shard a username lives on, chosen once and for ever (S9).
+"""The directory, which assigns each username to a shard permanently (S9).
 
-It knows homes, not accounts: whether an account exists is decided by its shard alone.
-Names that look alike have one home, under one name
-(:mod:`cartnet.shop.accounts.usernames`).
+It does not know whether an account exists: only the shard decides that. Usernames that
+look alike share one entry, and therefore one shard (see
+:mod:`cartnet.shop.accounts.usernames`).
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _DECODER = msgspec.json.Decoder(Stamped[DirectoryCommand])
 
 
 def locate(tables: Tables, username: str) -> str | None:
-    """Return the shard that ``username`` lives on, or ``None`` where it has none."""
+    """Return the shard that ``username`` is assigned to, or ``None``."""
     home = tables.get(Home, username)
     return None if home is None else home.shard
 
@@ -43,13 +43,12 @@ def shards_in_use(tables: Tables) -> list[str]:
 
 
 class Directory:
-    """The machine of the balancers' group."""
+    """The state machine of the balancers' group."""
 
     kinds = (Group, Home)
 
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
-        """Apply one command, as :class:`~cartnet.replication.objects.machine.Machine`
-        says."""
+        """Apply one command, and return its result."""
         stamped = _DECODER.decode(payload)
         group.advance(tables, stamped.time)
         command = stamped.command

@@ -1,7 +1,8 @@
-"""Sessions that end when nobody uses them: the log hears of their use now and then.
+"""Expires idle sessions, without a log entry for each request.
 
-A session is given somewhat more than the time that it may be idle. Only a call that
-comes when this lead is used up costs an entry, and no call waits for that.
+A session's expiry is set to the idle timeout plus a margin. Only a request that arrives
+after the margin is used up extends the session with a log entry, and no request waits
+for that entry.
 """
 
 from __future__ import annotations
@@ -30,9 +31,9 @@ if TYPE_CHECKING:
 
 
 class Idleness:
-    """Keeps one group's sessions from ending while they are used.
+    """Extends the sessions of one group while they are in use.
 
-    :param minutes: for which one may be idle; None where that ends none.
+    :param minutes: the idle timeout, or None if idle sessions do not expire.
     """
 
     def __init__(self, store: Store, clock: IReactorTime, minutes: int | None) -> None:
@@ -40,18 +41,18 @@ class Idleness:
         self._clock = clock
         self._idle = 60 * (minutes or 0)
         self._lead = round(self._idle * SESSION_LEAD_SHARE)
-        # Until when a session's use is no news, by the clock.
+        # For each session, the time until which it does not need to be extended.
         self._quiet_until: OrderedDict[str, float] = OrderedDict()
 
     @property
     def seconds(self) -> int | None:
-        """What a session is given from now on; None: as long as any may last."""
+        """The lifetime to give a session now, or None if there is no idle timeout."""
         if not self._idle or self._store.version < versions.IDLE:
             return None
         return self._idle + self._lead
 
     def around(self, methods: Mapping[str, Method]) -> Mapping[str, Method]:
-        """Return methods whose calls count as use."""
+        """Wrap call handlers so that each call counts as a use of its session."""
         if not self._idle:
             return methods
         return {name: partial(self._do, method) for name, method in methods.items()}
@@ -74,7 +75,7 @@ class Idleness:
     async def _keep(self, session: str, seconds: int) -> None:
         began, now = self._clock.seconds(), self._store.now()
         try:
-            # Read first: an invented token is not to cost an entry.
+            # Read first, so that a made-up token cannot cause a log entry.
             left = await self._store.read(
                 lambda tables: accounts.time_left(tables, session, time_at(tables, now))
             )
@@ -85,4 +86,4 @@ class Idleness:
             else:
                 await self._store.propose(KeepSession(session, seconds))
         except (Refused, CancelledError):
-            self._quiet_until.pop(session, None)  # Its next call tries again.
+            self._quiet_until.pop(session, None)  # The next call tries again.

@@ -1,4 +1,4 @@
-"""Logging in, out, and asking who one is: a shard's users, the inventory's operator."""
+"""Login, logout and whoami, for a shard's users and the inventory's operator."""
 
 from __future__ import annotations
 
@@ -28,9 +28,10 @@ if TYPE_CHECKING:
 
 
 class Logins:
-    """``login``, ``logout`` and ``whoami``.
+    """Handles ``login``, ``logout`` and ``whoami``, and checks passwords.
 
-    :param shard: what ``whoami`` says: the shard's name, or ``None`` for the operator.
+    :param shard: the shard's name, which ``whoami`` returns, or ``None`` in the
+        inventory.
     """
 
     def __init__(
@@ -48,19 +49,19 @@ class Logins:
         self._ration = Ration(logger, answering.seams.clock)
 
     async def login(self, asked: Asked) -> object:
-        """Open a session for who knows the password.
+        """Check a username and password, and open a session.
 
-        An unknown name costs the same work and gets the same answer as a wrong
-        password. Nothing can be retried by key here: a login whose answer is lost
-        leaves a session that nobody knows the token of, and it ends by itself.
+        An unknown username takes the same time and gets the same response as a wrong
+        password. Logins have no idempotency key: if the response is lost, nobody knows
+        the session's token, and it simply expires.
         """
         username, password = asked.args.username, asked.args.password
         account = await self._answering.read_now(
             asked, lambda tables: accounts.find(tables, username)
         )
         if account is None and self._shard is None:
-            # The operator's account comes with the group: whoever knows the password
-            # must not be told that it is wrong.
+            # The operator's account is created just after the group's bootstrap. Until
+            # then, do not report a correct password as wrong.
             FORMING.raise_()
         known = None if account is None else account.password_hash
         if not await self.prove(asked, known, password):
@@ -68,7 +69,7 @@ class Logins:
         assert known is not None
         renewed = None
         if is_weak(known) and self._answering.store.version >= versions.DESCRIBED:
-            # Only now is the password there to make a better one of.
+            # A login is the only time that the password is available to rehash.
             renewed = await self.hash(asked, password)
         drawn = self._answering.seams.token_bytes(TOKEN_BYTES)
         token = new_token(self._answering.store.group.name, drawn, renewed or known)
@@ -79,26 +80,27 @@ class Logins:
         except Refused as refused:
             if refused.code != "unauthenticated":
                 raise
-            # The hash is another one by now; perhaps another login has renewed it.
+            # The stored hash has changed, perhaps because another login rehashed it.
             return await self.login(asked)
         return {"session": token, "user": username}
 
     async def prove(
         self, asked: Asked, password_hash: str | None, password: str
     ) -> bool:
-        """Say whether a password is the account's; whoever guesses has to wait.
+        """Return whether a password is correct, throttling repeated failures.
 
-        :param password_hash: None where there is no such account.
-        :raises Refused: ``rate_limited``; ``overloaded`` at the request's deadline.
+        :param password_hash: the account's hash, or None if there is no such account.
+        :raises Refused: ``rate_limited`` after too many failures, or ``overloaded`` if
+            the request's deadline passes first.
         """
         attempt = _attempt(asked, password_hash)
         return await self._prove(asked, attempt, password_hash, password) is not None
 
     async def prove_own(self, asked: Asked, account: Account, *passwords: str) -> str:
-        """Return the one of some passwords that is the account's whose session asks.
+        """Return the first of ``passwords`` that is correct for a logged-in user.
 
-        :raises Refused: as :meth:`prove`; ``forbidden`` where none is right, for the
-            session is.
+        :raises Refused: as :meth:`verify_password` does, or ``forbidden`` if none is
+            correct. It is not ``unauthenticated``, because the session is valid.
         """
         device = self._answering.session(asked)
         attempt = Attempt(account.username, asked.args.address, device)
@@ -133,7 +135,7 @@ class Logins:
         return right
 
     async def hash(self, asked: Asked, password: str) -> str:
-        """Hash a password by the request's deadline, else ``overloaded``."""
+        """Hash a password, or fail with ``overloaded`` at the request's deadline."""
         hashing = self._passwords.hash(password)
         return await self._answering.until(
             asked.deadline, Deferred.fromCoroutine(hashing), _too_busy
@@ -146,7 +148,7 @@ class Logins:
         return {}
 
     async def whoami(self, asked: Asked) -> object:
-        """Say whose session it is, and of staff what they may do."""
+        """Return the session's user and, in the inventory, their rights."""
         answer: dict[str, object] = {"shard": self._shard}
         if self._shard is None:
             session = self._answering.session(asked)

@@ -1,4 +1,4 @@
-"""The operator's account: its first password, made once for the whole cluster."""
+"""Creates the operator's account, with one initial password for the whole cluster."""
 
 from __future__ import annotations
 
@@ -28,38 +28,39 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 PASSWORD_BYTES: Final = 15
-"""Random bytes of a made password: 20 characters."""
+"""The random bytes in a generated password, which encode to 20 characters."""
 
 
 class FirstPassword(Protocol):
-    """Keeps a made password over crashes (:mod:`cartnet.shop.accounts.password_file`).
+    """Stores a generated password so that it survives a crash.
 
-    Its methods may wait for a disk, and raise :class:`OSError`.
+    See :mod:`cartnet.shop.accounts.password_file`. The methods may block on the disk,
+    and may raise :class:`OSError`.
     """
 
     def proposed(self) -> str | None:
-        """The one that this replica has made, and knows no more of."""
+        """Return the password that this replica proposed, if its outcome is unknown."""
 
     def propose(self, password: str) -> None:
-        """Keep it; it is about to be proposed."""
+        """Store a password durably before it is proposed."""
 
     def keep(self) -> None:
-        """It has become the operator's: tell it."""
+        """Publish the pending password, which has become the operator's."""
 
     def drop(self) -> None:
-        """It has not, and never will."""
+        """Discard the pending password, because another one was applied."""
 
 
 class OperatorAccount:
-    """Sees that there is an operator, and that whoever made the password tells it.
+    """Makes sure that the operator's account exists and its password can be found.
 
-    A replica makes one password in its life, which is on its disk before it is
-    proposed, and stays there until there is an account: whether that has it then says
-    whose was applied, even where the answer was lost, another leader's came first, or
-    the replica had to be started again.
+    A replica generates at most one initial password. It writes the password to disk
+    before proposing it, and keeps it there until the account exists. Checking it
+    against the account's hash then shows whether this replica's proposal won, even if
+    the reply was lost, another leader was first, or the replica restarted.
 
-    :param password: the configured one, or ``None`` to make one.
-    :param first: keeps the one that is made.
+    :param password: the configured password, or ``None`` to generate one.
+    :param password_store: stores the generated password.
     """
 
     def __init__(
@@ -88,9 +89,9 @@ class OperatorAccount:
         self._stopped = False
 
     async def make(self) -> None:
-        """Propose a password unless there is an account; on the leader.
+        """Create the account if it does not exist. Call this on the leader.
 
-        :raises Refused: that has to be tried again.
+        :raises Refused: if the caller should try again.
         """
         account = await self._timely(self._store.read(_operator))
         if account is None:
@@ -102,11 +103,11 @@ class OperatorAccount:
             await self._conclude(account)
 
     async def renew(self) -> str | None:
-        """Give the operator another password, which ends all sessions of theirs.
+        """Reset the operator's password, which ends all their sessions.
 
-        :returns: the new one, which is also where the first one was; None where the
-            configured one counts again.
-        :raises Refused: that has to be tried again.
+        :returns: the generated password, which also replaces the one in the password
+            file, or None if the configured password was restored.
+        :raises Refused: if the caller should try again.
         """
         password = self._password or self._drawn()
         command = SetOperatorPassword(await self._timely(self._hashed(password)), True)
@@ -118,7 +119,7 @@ class OperatorAccount:
         return password
 
     def applied(self) -> None:
-        """See whether a proposal of this replica has come to something."""
+        """Check whether this replica's pending password has been decided."""
         if self._settled or self._looking is not None or self._stopped:
             return
         self._looking = Deferred.fromCoroutine(self._look())
@@ -129,13 +130,13 @@ class OperatorAccount:
             self._looking.addBoth(self._looked)
 
     def stop(self) -> None:
-        """Stop looking."""
+        """Cancel any running check, and start no more."""
         self._stopped = True
         if self._looking is not None:
             self._looking.cancel()
 
     async def _new(self) -> str:
-        """The password to propose, on disk if it was made here."""
+        """Return the password to propose, first writing a generated one to disk."""
         if self._password is not None:
             return self._password
         password = await self._of_mine()
@@ -150,31 +151,31 @@ class OperatorAccount:
         return base64.urlsafe_b64encode(drawn).decode()
 
     async def _of_mine(self) -> str | None:
-        """The password that this replica made, perhaps before it was started again."""
+        """Return the password that this replica generated, even before a restart."""
         if self._made is None:
             proposed = await self._on_disk(self._first.proposed)
-            # One may have been made meanwhile, and this look was before it.
+            # A password may have been generated while the file was being read.
             self._made = self._made or proposed
         return self._made
 
     async def _look(self) -> None:
         try:
             if await self._of_mine() is None:
-                # There is nothing to tell, unless it leads and makes one.
+                # Nothing is pending, unless this replica later leads and generates one.
                 self._settled = True
                 return
             account = await self._timely(self._store.read(_operator, stale=True))
             if account is not None:
                 await self._conclude(account)
         except Refused as refused:
-            # The next entry brings another look.
+            # The next applied entry triggers another check.
             self._logger.info(
                 "cannot see to the operator's password: {message}",
                 message=refused.message,
             )
 
     async def _conclude(self, account: Account) -> None:
-        """There is an account: tell the password that was made here, if it is that."""
+        """Publish the pending password if it matches the account, or discard it."""
         if self._settled:
             return
         password = await self._of_mine()

@@ -1,4 +1,4 @@
-"""The file that the operator finds the first password in, whatever dies meanwhile."""
+"""The file that holds the operator's generated password, written crash-safely."""
 
 from __future__ import annotations
 
@@ -10,36 +10,36 @@ from cartnet.replication.storage.folders import sync_folder
 
 
 class PasswordFile:
-    """Where a made password is put once it is known to be the operator's.
+    """Publishes a generated password once it is known to be the operator's.
 
-    Before it is proposed it is on disk in a file of the replica's own, so that it is
-    not lost where the replica ends before it knows what came of its proposal.
+    Before the password is proposed, it is written to a pending file that belongs to
+    this replica. It therefore survives if the replica stops before learning the
+    outcome.
     """
 
     def __init__(self, path: Path, replica: str) -> None:
-        """
-        :param path: where the operator looks.
-        :param replica: the name of the replica that may put it there.
+        """:param path: the file in which the operator finds the password.
+        :param replica: this replica's name, which is the suffix of its pending file.
         """
         self._path = path
         self._proposed = path.with_name(f"{path.name}.{replica}")
 
     def proposed(self) -> str | None:
-        """Return the password of which it is not known yet what came of it, if any.
+        """Return the pending password, or None if there is none.
 
-        :raises OSError: the file cannot be read.
+        :raises OSError: if the file cannot be read.
         """
         try:
             text = self._proposed.read_text("ascii", errors="replace")
         except FileNotFoundError:
             return None
-        # What was cut off while it was written was not proposed.
+        # A partly written password was never proposed.
         return text.removesuffix("\n") if text.endswith("\n") else None
 
     def propose(self, password: str) -> None:
-        """Have the password on disk before this returns.
+        """Write the pending file, and sync it to disk.
 
-        :raises OSError: that cannot be had.
+        :raises OSError: if the file cannot be written.
         """
         flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
         descriptor = os.open(self._proposed, flags, 0o600)
@@ -50,17 +50,17 @@ class PasswordFile:
         sync_folder(self._path.parent)
 
     def keep(self) -> None:
-        """Put it where the operator looks: it is the account's; twice is once.
+        """Rename the pending file to the operator's file. This is idempotent.
 
-        :raises OSError: that cannot be done.
+        :raises OSError: if the file cannot be renamed.
         """
         with suppress(FileNotFoundError):
             self._proposed.replace(self._path)
         sync_folder(self._path.parent)
 
     def drop(self) -> None:
-        """Forget it: the account has another's.
+        """Delete the pending file, because the account has a different password.
 
-        :raises OSError: that cannot be done.
+        :raises OSError: if the file cannot be deleted.
         """
         self._proposed.unlink(missing_ok=True)

@@ -1,4 +1,4 @@
-"""Password hashes: argon2id off the reactor, few at once, a bounded number waiting."""
+"""Hashes passwords with Argon2id in threads, with a bounded queue."""
 
 from __future__ import annotations
 
@@ -24,32 +24,32 @@ LANES: Final = 1
 
 
 def is_weak(password_hash: str) -> bool:
-    """Whether a hash took less work than one that is made now."""
+    """Return whether a hash has lower cost parameters than new hashes have."""
     try:
         made = extract_parameters(password_hash)
     except InvalidHashError:
-        return False  # Another hasher's, in tests.
+        return False  # Tests use another hasher.
     return made.memory_cost * made.time_cost < MEMORY_KIB * PASSES
 
 
 class Hasher(Protocol):
-    """A slow, salted hash of passwords; called in threads."""
+    """A slow, salted password hash. Its methods are called in threads."""
 
     @property
     def dummy(self) -> str:
-        """A hash of the same cost that no password is known for."""
+        """A hash of normal cost that matches no known password."""
 
     def hash(self, password: str, salt: bytes) -> str:
-        """Hash with parameters and salt in the result."""
+        """Return a hash that includes its parameters and salt."""
 
     def verify(self, password_hash: str, password: str) -> bool: ...
 
 
 class Argon2Hasher:
-    """argon2id; its parameters stand in each hash, so that they may change."""
+    """Argon2id. Each hash records its parameters, so they can be changed later."""
 
-    # Made once of a random password that was thrown away: verifying against it costs
-    # what verifying against a user's hash costs.
+    # The hash of a discarded random password. Verifying against it takes as long as
+    # verifying against a user's hash.
     dummy: Final = (
         "$argon2id$v=19$m=19456,t=2,p=1$tUDfr2kJIY83Pns3KN3/LA$"
         "WlBT2pnDKgp83RVEhiLxb7LSD5SCeVwZ1Z77wi8RNmo"
@@ -89,7 +89,7 @@ class Passwords:
         self._turns = Turns(HASHES_AT_ONCE_MAX)
 
     async def hash(self, password: str) -> str:
-        """Hash a new password; raise ``overloaded`` where too many wait."""
+        """Hash a new password, or raise ``overloaded`` if the queue is full."""
         salt = self._token_bytes(SALT_BYTES)
         result = await self._turn(self._in_thread, self._hasher.hash, password, salt)
         assert isinstance(result, str)
@@ -101,10 +101,11 @@ class Passwords:
         password: str,
         allowed: Callable[[], None] | None = None,
     ) -> bool:
-        """Say whether the password is the hash's, after equal work where there is none.
+        """Return whether a password matches a hash. A missing hash takes equally long.
 
-        ``allowed`` is asked when the turn has come, and may raise: of many attempts
-        sent at once, those that wait see how the first ones ended.
+        ``check_allowed`` is called when this attempt reaches the front of the queue,
+        and may raise. That lets the failures of earlier attempts throttle those that
+        were sent at the same time.
         """
         against = self._hasher.dummy if password_hash is None else password_hash
 
@@ -116,10 +117,10 @@ class Passwords:
         return bool(await self._turn(verify)) and password_hash is not None
 
     def _turn(self, work: Callable[..., Deferred[Any]], *arguments: Any) -> Any:
-        """Do ``work`` when its turn comes; fire with its result.
+        """Run ``work`` when a slot is free, and fire with its result.
 
-        Cancelling gives up the wait. A thread at work cannot be stopped, and keeps its
-        turn until it ends.
+        Cancelling stops the wait. A thread that has started cannot be stopped, and
+        keeps its slot until it finishes.
         """
         if len(self._turns.waiting) >= HASHES_WAITING_MAX:
             raise Refused("overloaded", "too many passwords to check: try later")
@@ -131,7 +132,7 @@ class Passwords:
 
         def end(outcome: Any, turns: Turns) -> None:
             turns.release()
-            # Whoever waited may be gone; then nobody wants a failure either.
+            # If the caller has cancelled, drop the outcome, even a failure.
             if not result.called:
                 result.callback(outcome)
 

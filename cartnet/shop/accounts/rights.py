@@ -1,4 +1,4 @@
-"""Whose session it is, and what they may do: asked of the inventory, which knows."""
+"""Looks up a caller's identity and staff rights, from a balancer or the console."""
 
 from __future__ import annotations
 
@@ -16,9 +16,10 @@ if TYPE_CHECKING:
 
 
 class Staff(msgspec.Struct):
-    """Who asks, and what they may do besides shopping.
+    """A caller's username and staff rights.
 
-    :ivar rights: release 0.1.0 names none, and knows nobody but the operator.
+    :ivar rights: defaults to all, because release 0.1.0 omits the field and has only
+        the operator.
     """
 
     user: str
@@ -26,7 +27,7 @@ class Staff(msgspec.Struct):
 
 
 class Shopper(msgspec.Struct):
-    """As much of an account as tells it from a later one of the same name."""
+    """Identifies an account, even if its username is later registered again."""
 
     user: str
     created_at: int
@@ -37,11 +38,11 @@ _SHOPPER = msgspec.json.Decoder(Shopper)
 
 
 class Rights:
-    """Lets staff do what they may.
+    """Checks that callers have the staff rights that their calls need.
 
-    :param inventory: which has the operator's sessions and tokens, and knows which
-        shoppers are staff, too.
-    :param shards: who have shoppers' sessions, by name.
+    :param inventory: the group that stores the operator's sessions, API tokens and the
+        rights of staff accounts.
+    :param shards: the groups that store customers' sessions, by name.
     """
 
     def __init__(self, inventory: Client, shards: Mapping[str, Client]) -> None:
@@ -49,17 +50,17 @@ class Rights:
         self._shards = shards
 
     def concern(self, session: str | None) -> bool:
-        """Whether the inventory has given a session out: the operator's, or a token."""
+        """Return whether a session is the operator's or is an API token."""
         return (
             session is not None
             and session.partition(".")[0] == self._inventory.group.name
         )
 
     async def find(self, session: str | None, deadline: float) -> Staff:
-        """Return whose session it is, and what they may do.
+        """Return the user and the rights of a session.
 
-        :raises Refused: ``unauthenticated``; ``unavailable`` or ``timeout`` where
-            nobody can tell.
+        :raises Refused: ``unauthenticated`` if the session is invalid, or
+            ``unavailable`` or ``timeout`` if a group does not respond.
         """
         if session is None:
             raise Refused("unauthenticated", "log in first: this call needs a session")
@@ -80,11 +81,11 @@ class Rights:
         except Refused as refused:
             if refused.code != "bad_request":
                 raise
-            # An older release: shoppers do nothing but shop there.
+            # An older release rejects the call. It has no staff accounts.
             return Staff("", ())
 
     async def of(self, shopper: Shopper, deadline: float) -> tuple[str, ...]:
-        """Return what a shopper may do besides shopping."""
+        """Return the staff rights of a customer's account."""
         answer = await self._inventory.call(
             "find_staff",
             {"user": shopper.user, "created_at": shopper.created_at},
@@ -94,16 +95,16 @@ class Rights:
         return _STAFF.decode(answer).rights
 
     async def confirm(self, session: str | None, right: Right, deadline: float) -> str:
-        """Return the name of the caller, who must have a right: see :meth:`require`."""
+        """Check a right as :meth:`require` does, and return the caller's username."""
         return (await self.require(session, right, deadline)).user
 
     async def require(
         self, session: str | None, right: Right, deadline: float
     ) -> Staff:
-        """Return the caller, who must have a right.
+        """Check that the caller has a right, and return the caller.
 
-        :raises Refused: as :meth:`find`; ``forbidden`` where they do not have it,
-            shoppers above all.
+        :raises Refused: as :meth:`find` does, or ``forbidden`` if the caller lacks the
+            right.
         """
         staff = await self.find(session, deadline)
         if not staff.rights:

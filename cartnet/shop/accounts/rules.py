@@ -1,9 +1,9 @@
-"""Accounts and their sessions: a shard's users, and the inventory's operator.
+"""State machine rules for accounts and sessions, in the shards and the inventory.
 
-Passwords are verified by the leader before a command is proposed; what is decided here
-is that the hash it verified against still stands.
+The leader verifies a password before it proposes a command. These rules only check that
+the hash it was verified against is still current.
 
-Guests have an account as well, without a password, for as long as their session.
+A guest also has an account, which has no password and lasts as long as its session.
 """
 
 from __future__ import annotations
@@ -59,17 +59,17 @@ def find(tables: Tables, username: str) -> Account | None:
 
 
 def session_user(tables: Tables, session: str | None, now: int) -> str | None:
-    """Return whose session this is, or ``None`` where it is unknown or has ended.
+    """Return a session's username, or ``None`` if it is unknown or has expired.
 
     :param session: the SHA-256 of the token, in hex.
-    :param now: the instant to judge by, in Unix seconds.
+    :param now: the current time, in Unix seconds.
     """
     found = tables.get(Session, session)
     return None if found is None or found.ends_at <= now else found.username
 
 
 def shown(tables: Tables, account: Account, now: int) -> results.Account:
-    """Return an account as its user sees it, at an instant of log time."""
+    """Return an account as the API shows it, counting the sessions valid at ``now``."""
     condition = "username = ? AND ends_at > ?"
     sessions = tables.select(Session, condition, account.username, now)
     return results.Account(
@@ -80,8 +80,7 @@ def shown(tables: Tables, account: Account, now: int) -> results.Account:
 def create_account(
     tables: Tables, now: int, command: CreateAccount
 ) -> AccountCreated | AccountExists:
-    """Make an account; one that exists stands as it is, and so does one whose name
-    looks like this one."""
+    """Create an account, unless one exists with the same or a confusable name."""
     username, key = command.username, command.key
     skeleton = username if command.skeleton is None else command.skeleton
     taken = tables.get(LookAlike, skeleton)
@@ -100,7 +99,7 @@ def create_account(
 def open_guest(
     tables: Tables, index: int, now: int, command: OpenGuest
 ) -> SessionOpened:
-    """Let somebody shop without an account; the same command again changes nothing."""
+    """Create a guest's account and session. Repeating the command changes nothing."""
     if tables.get(Session, command.session) is None:
         tables.put(Account(command.username, "", None, now))
         ends_at = now + SESSION_SECONDS_MAX
@@ -111,14 +110,15 @@ def open_guest(
 def set_password(
     tables: Tables, now: int, command: SetPassword, *, allowed: bool = False
 ) -> results.Account | Refusal:
-    """Give an account another password, which ends all sessions but the command's.
+    """Change an account's password, and end all its sessions except the command's.
 
-    :param allowed: whoever asks need not have known the former one.
+    :param is_reset: whether a valid reset link was presented, so that the old password
+        is not needed.
     """
     account = find(tables, command.username)
     if account is None:
         return UNKNOWN
-    # The same command may come twice: no two hashes are equal by chance.
+    # An equal hash means a repeated command, since salts make hashes unique.
     if account.password_hash != command.password_hash:
         if not allowed and account.password_hash != command.was:
             return CHANGED
@@ -129,7 +129,7 @@ def set_password(
 
 
 def end_sessions(tables: Tables, username: str, but: str | None = None) -> None:
-    """Log a user out everywhere, but from one session perhaps."""
+    """End all sessions of a user, except ``keep`` if it is given."""
     for session in tables.select(Session, "username = ?", username):
         if session.session != but:
             _end(tables, session)
@@ -138,7 +138,7 @@ def end_sessions(tables: Tables, username: str, but: str | None = None) -> None:
 def set_operator_password(
     tables: Tables, now: int, password_hash: str, *, replaced: bool
 ) -> AccountCreated | AccountExists:
-    """Make the operator's account, or give it a new password where ``replaced``.
+    """Create the operator's account or, if ``replaced`` is set, change its password.
 
     A new password ends the operator's sessions.
     """
@@ -158,7 +158,7 @@ def open_session(
 ) -> SessionOpened | Refusal:
     """Log in, unless the password has changed since the leader verified it.
 
-    At ``SESSIONS_PER_USER_MAX`` the user's oldest session ends.
+    If the user then has more than ``SESSIONS_PER_USER_MAX`` sessions, the oldest ends.
     """
     username, hashes = command.username, (command.password_hash, command.renewed)
     account = find(tables, username)
@@ -168,7 +168,7 @@ def open_session(
         tables.put(replace(account, password_hash=command.renewed))
     known = tables.get(Session, command.session)
     if known is not None:
-        # The same login, proposed twice; another's token cannot be drawn by chance.
+        # This login was proposed twice. Random tokens do not collide between users.
         assert known.username == username, "a session token belongs to one user"
         return SessionOpened(username)
     tables.put(Session(command.session, username, index, now + SESSION_SECONDS_MAX))
@@ -185,9 +185,9 @@ def open_session(
 
 
 def time_left(tables: Tables, session: str, now: int) -> int | None:
-    """Return in how many seconds a session ends; ``None`` where use changes nothing.
+    """Return the seconds until a session expires, or ``None`` if it cannot be extended.
 
-    So it is for guests, who could not log in again.
+    A guest's session has no idle timeout, because a guest cannot log in again.
     """
     found = tables.get(Session, session)
     if found is None or found.ends_at <= now or deletion.is_guest(found.username):
@@ -196,19 +196,20 @@ def time_left(tables: Tables, session: str, now: int) -> int | None:
 
 
 def keep_session(tables: Tables, now: int, session: str, seconds: int) -> None:
-    """Have a session end in ``seconds``, but no later than its login allows."""
+    """Make a session expire in ``seconds``, but not beyond its maximum lifetime."""
     found = tables.get(Session, session)
     if found is None or time_left(tables, session, now) is None:
         return
     latest = found.latest or found.ends_at
     ends_at = min(now + seconds, latest)
     tables.put(replace(found, ends_at=ends_at, latest=latest))
-    # A replica that has just started has no note, and must forget it at the same entry.
+    # Bring the cached earliest expiry forward. A replica that has just started has no
+    # cached value, and all replicas must drop the session at the same entry.
     tables.note(Session, min(ends_at, tables.notes.get(Session, 0)))
 
 
 def close_session(tables: Tables, now: int, session: str) -> SessionClosed | Refusal:
-    """Log out; a session that is unknown or over is ``unauthenticated``."""
+    """Log out. An unknown or expired session is rejected as ``unauthenticated``."""
     if session_user(tables, session, now) is None:
         return UNAUTHENTICATED
     found = tables.get(Session, session)
@@ -223,8 +224,10 @@ def _end(tables: Tables, session: Session) -> None:
 
 
 def advance(tables: Tables, stamped: int) -> int:
-    """Move log time on to a command's stamp, and let go of the sessions and keys that
-    have ended by then. Returns the command's log time."""
+    """Advance log time to a command's timestamp, and return the new log time.
+
+    Sessions and idempotency keys that have expired by then are deleted.
+    """
     now, later = group.advance(tables, stamped)
     if later:
         forget_ended(tables, now)
@@ -233,7 +236,7 @@ def advance(tables: Tables, stamped: int) -> int:
 
 
 def forget_ended(tables: Tables, now: int) -> None:
-    """Drop sessions that are over, some at a time: an ended one is not valid anyway."""
+    """Delete a batch of expired sessions. The others are invalid even while stored."""
     if now < tables.notes.get(Session, 0):
         return
     for ended in tables.select(
@@ -244,5 +247,6 @@ def forget_ended(tables: Tables, now: int) -> None:
     ):
         _end(tables, ended)
     left = tables.select(Session, "TRUE ORDER BY ends_at LIMIT 1")
-    # None ends before that: those to come last as long, or bring the note forward.
+    # Cache the earliest expiry. A new session either expires later or updates the
+    # cache.
     tables.note(Session, left[0].ends_at if left else now + SESSION_SECONDS_MAX)

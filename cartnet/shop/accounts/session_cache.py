@@ -1,4 +1,7 @@
-"""Whose sessions are, to name and to count them by: never to let anybody in."""
+"""Caches the user of each session, for the audit log and rate limits.
+
+It must never be used to authenticate, because it remembers expired sessions too.
+"""
 
 from __future__ import annotations
 
@@ -18,9 +21,9 @@ if TYPE_CHECKING:
 
 
 class Users:
-    """Remembers the users of the newest sessions, also once these have ended.
+    """A bounded map from the most recent sessions to their usernames.
 
-    :param ask: finds out whose a request's session is, or raises ``Refused``.
+    :param look_up: returns the user of a request's session, or raises ``Refused``.
     """
 
     def __init__(self, ask: Callable[[Asked], Awaitable[str]]) -> None:
@@ -28,17 +31,17 @@ class Users:
         self._users: OrderedDict[str, str] = OrderedDict()
 
     def note(self, token: str, user: str) -> None:
-        """Remember whose a session is."""
+        """Remember the user of a session."""
         self._users[hashed(token)] = user
         if len(self._users) > SESSIONS_REMEMBERED_MAX:
             self._users.popitem(last=False)
 
     def known(self, token: str | None) -> str | None:
-        """Return whose a session is, if that is remembered."""
+        """Return the user of a session, or None if it is not cached."""
         return None if token is None else self._users.get(hashed(token))
 
     async def learn(self, asked: Asked) -> None:
-        """Find out whose a request's session is, if anybody can tell in time."""
+        """Look up and cache the user of a request's session, ignoring failures."""
         token = asked.request.session
         if token is None or self.known(token) is not None:
             return

@@ -1,8 +1,8 @@
-"""Sessions' tokens: random, with a mark that tells whose they are, or once were.
+"""Session tokens: random bytes followed by a MAC that ties them to an account.
 
-Whoever brings one of an account's to its login is a device that has logged in before,
-however long ago, and though nobody remembers the session. The mark is made with the
-account's password hash, whose salt nobody outside the group knows.
+A client that presents an old token at login has logged in to that account before, which
+can be verified even after the session has been deleted. The MAC's key is the account's
+password hash, whose salt never leaves the group.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from typing import Final
 
 TOKEN_BYTES: Final = 32
 MARK_BYTES: Final = 8
-"""The last ones of a token; the others are random."""
+"""The length of the MAC at the end of a token. The other bytes are random."""
 
 
 def new_token(group: str, drawn: bytes, password_hash: str) -> str:
-    """Make a token, which starts with the name of the group that it is for.
+    """Create a token, prefixed with the name of the group that issues it.
 
-    :param drawn: ``TOKEN_BYTES`` random bytes.
+    :param random_bytes: ``TOKEN_BYTES`` random bytes.
     """
     secret = drawn[MARK_BYTES:]
     marked = base64.urlsafe_b64encode(secret + _mark(secret, password_hash))
@@ -28,7 +28,7 @@ def new_token(group: str, drawn: bytes, password_hash: str) -> str:
 
 
 def is_of(token: str, password_hash: str) -> bool:
-    """Whether a token is one of the account's, its session over or not."""
+    """Return whether a token, expired or not, was issued for this password hash."""
     try:
         marked = base64.urlsafe_b64decode(token.partition(".")[2] + "=")
     except ValueError:
@@ -38,7 +38,7 @@ def is_of(token: str, password_hash: str) -> bool:
 
 
 def hashed(token: str) -> str:
-    """Hash a token: it is random, so a fast hash without salt tells nothing."""
+    """Hash a token for storage. Tokens are random, so a fast hash is safe."""
     return hashlib.sha256(token.encode()).hexdigest()
 
 

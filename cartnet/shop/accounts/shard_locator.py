@@ -1,4 +1,4 @@
-"""Which shard a username lives on: asked of the balancers' log, and remembered."""
+"""Finds the shard of a username in the directory, and caches it."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ _HOME = msgspec.json.Decoder(_Home)
 
 
 class Homes:
-    """The directory as a balancer uses it.
+    """A balancer's client of the directory.
 
-    A home once known is remembered without a doubt, since it never changes; that a
-    name has none is asked anew each time.
+    An assignment never changes, so it is cached without expiry. The absence of an
+    assignment is not cached.
 
-    :param directory: the balancers' own group.
-    :param located: looks a name up in what this balancer itself has applied; that
-        may lack a name, but what it has is right.
+    :param directory: a client of the balancers' group.
+    :param local_lookup: looks a username up in this balancer's own state, which may
+        lack recent assignments but is never wrong.
     """
 
     def __init__(
@@ -48,7 +48,7 @@ class Homes:
         self._known: OrderedDict[str, str] = OrderedDict()
 
     async def locate(self, username: str, deadline: float) -> str | None:
-        """Return the shard that ``username`` lives on, or None where it has none."""
+        """Return the shard that ``username`` is assigned to, or None."""
         return await self._known_here(username) or await self._ask(
             "locate", {"username": username}, deadline
         )
@@ -56,9 +56,10 @@ class Homes:
     async def assign(
         self, username: str, deadline: float, preferred: str | None = None
     ) -> str:
-        """Return the shard that ``username`` lives on, giving it one if need be.
+        """Return the shard of ``username``, assigning one first if it has none.
 
-        :param preferred: the shard for a new name; without it one is drawn.
+        :param preferred: the shard for a new username. By default, one is picked at
+            random.
         """
         args = {"username": username}
         if preferred is not None:
@@ -77,7 +78,7 @@ class Homes:
             try:
                 shard = await self._located(username)
             except Refused:
-                return None  # This replica cannot say at the moment: ask the leader.
+                return None  # The local replica is unavailable, so ask the leader.
             if shard is not None:
                 self._remember(username, shard)
         return shard
@@ -90,7 +91,7 @@ class Homes:
     async def _ask(
         self, call: str, args: dict[str, str], deadline: float
     ) -> str | None:
-        # Assigning twice is as good as once: the first answer stands.
+        # Resending is safe, because the first assignment wins.
         answer = await self._directory.call(call, args, resend=True, deadline=deadline)
         shard = _HOME.decode(answer).shard
         if shard is not None:

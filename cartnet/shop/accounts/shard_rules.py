@@ -1,4 +1,4 @@
-"""What a shard does for its accounts: made, proved, changed and forgotten."""
+"""Applies a shard's account commands, including password resets."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ RESET_UNKNOWN: Final = Refusal(
 
 
 def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
-    """Do what concerns an account, and neither its cart nor an order."""
+    """Apply a command that concerns an account or its sessions."""
     match command:
         case CreateAccount():
             created = accounts.create_account(tables, now, command)
@@ -101,9 +101,9 @@ def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
 
 
 def may_reset(tables: Tables, now: int, username: str, token: str | None) -> bool:
-    """Say whether a token sets an account's password at an instant of log time.
+    """Return whether a reset token is valid for an account at log time ``now``.
 
-    :param token: its SHA-256, in hex.
+    :param token: the SHA-256 of the token, in hex.
     """
     reset = None if token is None else tables.get(Reset, token)
     return reset is not None and reset.username == username and reset.ends_at > now
@@ -112,8 +112,7 @@ def may_reset(tables: Tables, now: int, username: str, token: str | None) -> boo
 def _set_password(
     tables: Tables, now: int, command: SetPassword
 ) -> results.Account | Refusal:
-    """Set a password for who knows the former one, or brings a token; none is good any
-    more then."""
+    """Set a password, given the old one or a reset token, and revoke all resets."""
     allowed = may_reset(tables, now, command.username, command.reset)
     answer = accounts.set_password(tables, now, command, allowed=allowed)
     if isinstance(answer, Refusal):
@@ -128,7 +127,7 @@ def _revoke_resets(tables: Tables, username: str) -> None:
 
 
 def _allow_reset(tables: Tables, now: int, command: AllowReset) -> None:
-    """Keep a token; the answer does not show whether there is such an account."""
+    """Store a reset token. The result does not reveal whether the account exists."""
     for ended in tables.select(
         Reset,
         "ends_at <= ? ORDER BY ends_at, token LIMIT ?",

@@ -1,4 +1,4 @@
-"""Who may do what: the operator everything, a program what its token says."""
+"""State machine rules for staff rights and API tokens. The operator has all rights."""
 
 from __future__ import annotations
 
@@ -32,14 +32,14 @@ _DAY_SECONDS: Final = 24 * 3600
 
 
 class Staff(NamedTuple):
-    """Who asks, and what they may do."""
+    """The operator or an API token, with its rights."""
 
     user: str
     rights: tuple[str, ...]
 
 
 def find(tables: Tables, session: str | None, now: int) -> Staff | None:
-    """Return whose session or token this is; ``None`` where it is nobody's."""
+    """Return the operator or API token that ``session`` identifies, or ``None``."""
     if accounts.session_user(tables, session, now) == OPERATOR:
         return Staff(OPERATOR, RIGHTS)
     token = None if session is None else tables.get(state.Token, session)
@@ -49,7 +49,7 @@ def find(tables: Tables, session: str | None, now: int) -> Staff | None:
 
 
 def refuse(tables: Tables, session: str | None, now: int) -> Refusal | None:
-    """Return what anybody is told who is not the operator."""
+    """Return ``None`` for the operator's session, and the rejection for any other."""
     if accounts.session_user(tables, session, now) == OPERATOR:
         return None
     known = find(tables, session, now) is not None
@@ -59,7 +59,7 @@ def refuse(tables: Tables, session: str | None, now: int) -> Refusal | None:
 def manage(
     tables: Tables, now: int, command: CreateToken | RemoveToken | PutStaff
 ) -> Tokens | results.Staff | Refusal:
-    """Do what the operator decides about others."""
+    """Apply one of the operator's commands about API tokens or staff."""
     match command:
         case CreateToken():
             return create_token(tables, now, command)
@@ -72,7 +72,7 @@ def manage(
 
 
 def put(tables: Tables, command: PutStaff) -> results.Staff | Refusal:
-    """Give a shopper these rights and no others; without any they are no staff."""
+    """Replace a user's rights. A user without any is removed from the staff."""
     known = tables.get(state.StaffMember, command.user)
     if command.rights:
         if known is None and len(listing(tables).staff) >= STAFF_MAX:
@@ -85,7 +85,7 @@ def put(tables: Tables, command: PutStaff) -> results.Staff | Refusal:
 
 
 def listing(tables: Tables) -> results.Staff:
-    """Return all shoppers with rights, by name."""
+    """Return all staff members, ordered by username."""
     found = tables.select(state.StaffMember, "TRUE ORDER BY username")
     members = [
         results.StaffMember(each.username, tuple(each.rights.split())) for each in found
@@ -94,9 +94,10 @@ def listing(tables: Tables) -> results.Staff:
 
 
 def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]:
-    """Return what a shopper may do besides shopping.
+    """Return the staff rights of an account.
 
-    :param created_at: when the account was made: its name may have been another's.
+    :param created_at: when the account was created. This stops a new account from
+        inheriting the rights of a deleted one with the same name.
     """
     found = tables.get(state.StaffMember, username)
     if found is None or found.created_at != created_at:
@@ -105,7 +106,7 @@ def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]
 
 
 def create_token(tables: Tables, now: int, command: CreateToken) -> Tokens | Refusal:
-    """Let a program in; the same token again changes nothing."""
+    """Create an API token. Repeating the command changes nothing."""
     if tables.get(state.Token, command.token) is None:
         for ended in tables.select(state.Token, "ends_at <= ?", now):
             tables.remove(ended)
@@ -121,7 +122,7 @@ def create_token(tables: Tables, now: int, command: CreateToken) -> Tokens | Ref
 
 
 def remove_token(tables: Tables, now: int, command: RemoveToken) -> Tokens | Refusal:
-    """Let a program in no more."""
+    """Revoke an API token."""
     found = tables.select(state.Token, "name = ?", command.name)
     if not found:
         return UNKNOWN
@@ -130,7 +131,7 @@ def remove_token(tables: Tables, now: int, command: RemoveToken) -> Tokens | Ref
 
 
 def tokens(tables: Tables, now: int) -> Tokens:
-    """Return all that are valid at an instant of log time."""
+    """Return all API tokens that are valid at log time ``now``."""
     found = tables.select(state.Token, "ends_at > ? ORDER BY name", now)
     return Tokens(
         tuple(

@@ -1,8 +1,8 @@
-# ruff: noqa: RUF001 (letters that look alike are what this is about)
-"""What a username may be, and when two are the same, or look it.
+# ruff: noqa: RUF001 (this module is about confusable letters)
+"""Validates and normalises usernames, and detects confusable ones.
 
-Groups remember what is worked out here, and processes with other Pythons go on with it:
-so only characters count that all of them know alike, those of Unicode 3.2.
+The results are stored, and later used by processes with other Python versions. Only the
+characters of Unicode 3.2 are therefore allowed, which all versions treat alike.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from typing import Final
 from cartnet.base.limits import USERNAME_CHARACTERS_MAX
 
 _PLAIN: Final = "abcdefghijklmnopqrstuvwxyz0123456789._-"
-"""What usernames of the first releases are made of."""
+"""The only characters that the first releases allowed in a username."""
 
 _MARKS: Final = frozenset("._-+@")
 _DIGITS: Final = frozenset("0123456789")
 
 _ONE_SCRIPT: Final = frozenset({"CJK", "HIRAGANA", "KATAKANA", "BOPOMOFO", "HANGUL"})
-"""These are written together: in Japanese, Chinese or Korean."""
+"""Scripts that count as one, because Japanese, Chinese or Korean text mixes them."""
 
 _SCRIPTS: Final = frozenset(
     [
@@ -49,16 +49,16 @@ _SCRIPTS: Final = frozenset(
         "KHMER",
     ]
 )
-"""Scripts that names are written in, by the first word of what a letter is called."""
+"""The other allowed scripts, as the first word of their letters' Unicode names."""
 
 _ODD: Final = {
     "々": "CJK",
     "ー": "CJK",
-    "\u0640": "",  # It only stretches a word.
-    "\u17b4": "",  # Nobody sees these two.
+    "\u0640": "",  # The Arabic tatweel only stretches a word.
+    "\u17b4": "",  # These two Khmer vowels are invisible.
     "\u17b5": "",
 }
-"""Letters that are not named for their script, or are none."""
+"""The script of letters whose Unicode name misleads. An empty string forbids one."""
 
 _LOOKS: Final = {
     "a": "аαɑ",
@@ -96,18 +96,20 @@ _LOOKS: Final = {
     "ロ": "口",
     "ー": "一",
 }
-"""Letters of other scripts that look like one, after Unicode's technical standard 39;
-within a script people tell letters apart."""
+"""For each letter, its look-alikes in other scripts, following Unicode TS 39.
+
+Similar letters within one script are left out, since its readers can tell them apart.
+"""
 
 _LIKE: Final = {ord(each): looks for looks, like in _LOOKS.items() for each in like}
 
 
 def canonical_username(text: str) -> str:
-    """Fold what is the same together: NFKC, then case folding.
+    """Normalise a username with NFKC and case folding.
 
-    :raises ValueError: where the outcome is not of a username's form.
+    :raises ValueError: if the result is not a valid username.
     """
-    # Most are plain already, and a long one must not be made longer by NFKC.
+    # Check the length first, because NFKC can expand a text many times over.
     if len(text) <= USERNAME_CHARACTERS_MAX:
         folded = unicodedata.normalize("NFKC", text).casefold()
         if not folded.isascii():
@@ -120,14 +122,14 @@ def canonical_username(text: str) -> str:
 
 
 def is_plain(username: str) -> bool:
-    """Whether the first releases would have taken it."""
+    """Return whether a username has only the characters of the first releases."""
     return not username.strip(_PLAIN)
 
 
 def skeleton(username: str) -> str:
-    """Return what all usernames have in common that look like this one.
+    """Return the form that a username shares with all that look like it.
 
-    Those of ASCII letters are their own.
+    An ASCII username is its own skeleton.
     """
     if username.isascii():
         return username
@@ -136,9 +138,10 @@ def skeleton(username: str) -> str:
 
 
 def home_name(username: str) -> str:
-    """Return what the directory knows a username by, and all that look like it.
+    """Return the directory's key for a username and all that look like it.
 
-    It forgets nobody: what may be somebody's address is a hash there.
+    Directory entries are never deleted, so a name that could be an e-mail address is
+    hashed.
     """
     known = skeleton(username)
     if is_plain(known):
@@ -147,7 +150,7 @@ def home_name(username: str) -> str:
 
 
 def _folded(text: str) -> str:
-    """Fold what case folding has left: it may undo NFKC, and knows no digits."""
+    """Reapply NFKC, which case folding can undo, and convert digits to ASCII."""
     text = unicodedata.normalize("NFKC", text.replace("i\u0307", "i"))
     return "".join(
         str(unicodedata.decimal(each)) if each.isdecimal() else each for each in text
@@ -155,7 +158,7 @@ def _folded(text: str) -> str:
 
 
 def _is_of_one_script(text: str) -> bool:
-    """Whether these are letters of one script, digits and marks."""
+    """Return whether a text has only digits, punctuation and letters of one script."""
     scripts = {
         _script(each) for each in text if each not in _MARKS and each not in _DIGITS
     }
@@ -163,7 +166,7 @@ def _is_of_one_script(text: str) -> bool:
 
 
 def _script(character: str) -> str:
-    """Return the script of a letter; an empty text where it is none of a name's."""
+    """Return the script of a letter, or an empty string if it is not allowed."""
     odd = _ODD.get(character)
     if odd is not None:
         return odd

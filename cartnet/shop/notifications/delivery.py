@@ -1,4 +1,4 @@
-"""Sends one receiver the feed of orders: each event at least once, in order."""
+"""Sends the order feed to one subscriber: each event at least once, in order."""
 
 from __future__ import annotations
 
@@ -41,36 +41,37 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 RETRY_AFTER_SECONDS_MAX: Final = 24 * 3600
-"""A receiver that asks for a longer pause is tried again after this one."""
+"""The longest Retry-After that is honoured."""
 
 
 class Receiver(Protocol):
-    """Who gets the feed."""
+    """A subscriber to the order feed, such as a webhook."""
 
     @property
     def name(self) -> str:
-        """What the log knows it by."""
+        """The name under which the inventory's log records its progress."""
 
     def send(self, event: Event) -> Coroutine[Deferred[Any], Any, None]:
-        """Hand an event over.
+        """Deliver one event.
 
-        :raises Undelivered: it is to be tried again.
+        :raises Undelivered: if it should be retried.
         """
 
 
 class GivenUp(Protocol):
-    """Tells somebody of a receiver that is tried no more."""
+    """Reports that deliveries to a subscriber have been suspended."""
 
     def __call__(self, receiver: str, why: str) -> Coroutine[Deferred[Any], Any, None]:
-        """Tell them, if that can be done."""
+        """Send the report on a best-effort basis."""
 
 
 class Delivery:
-    """One receiver's events, from where the log says that it is, until this is stopped.
+    """Delivers events to one subscriber, from its recorded position, until stopped.
 
-    :param store: the inventory's, which notes how far the receiver is.
-    :param broken: told of a failure that must not be: the replica is to stop.
-    :param given_up: told of a receiver that is tried no more, and why.
+    :param store: the inventory's store, which records the subscriber's progress.
+    :param broken: called with an unexpected failure, which should stop the replica.
+    :param on_suspended: called with the subscriber's name and the reason when retries
+        end.
     """
 
     def __init__(
@@ -109,7 +110,7 @@ class Delivery:
         self._work.addErrback(self._failed)
 
     def stop(self) -> None:
-        """Leave the rest to the next leader, who may send the last event once more."""
+        """Stop delivering. The next leader may send the last event again."""
         self._stopped = True
         self._work.cancel()
         if self._mails is not None:
@@ -120,7 +121,8 @@ class Delivery:
             try:
                 await self._deliver()
             except Refused as refused:
-                # The shop's own trouble: nobody else's.
+                # The shop itself is unavailable, which does not count against the
+                # subscriber.
                 self._logger.info(
                     "{receiver} waits: {why}",
                     receiver=self._receiver.name,
@@ -129,12 +131,12 @@ class Delivery:
             await pause(self._clock, FEED_RETRY_SECONDS)
 
     async def _deliver(self) -> None:
-        """Deliver event by event, until the receiver is stopped."""
+        """Deliver events one at a time, until the subscriber is suspended."""
         if self._store.version < versions.HANDLED:
             return
         found, feed_id = await self._state()
         if found is None:
-            # A new one begins where the feed is.
+            # Register a new subscriber. The state machine starts it at the feed's end.
             await self._note(state.Receiver(self._receiver.name, 0))
             found, feed_id = await self._state()
         while found is not None and not found.stopped:
@@ -145,7 +147,7 @@ class Delivery:
                     break
 
     async def _hand_over(self, event: Event, found: state.Receiver) -> state.Receiver:
-        """Send an event until it is taken, or was tried for too long."""
+        """Retry an event until it is accepted or the subscriber is suspended."""
         backoff = Backoff(
             self._random,
             seconds_min=DELIVERY_RETRY_SECONDS_MIN,
@@ -165,7 +167,7 @@ class Delivery:
                 return await self._note_delivery(state.Receiver(found.name, place))
 
     async def _note_delivery(self, progress: state.Receiver) -> state.Receiver:
-        """Repeat the note until it is logged; otherwise the event is sent again."""
+        """Record a delivery, with retries, so that the event is not sent again."""
         while True:
             with suppress(Refused):
                 return await self._note(progress)
@@ -183,16 +185,19 @@ class Delivery:
             raise Undelivered(f"no answer within {DELIVERY_SECONDS_MAX:g} s") from None
         except Exception as error:
             if self._stopped:
-                # Whatever Twisted makes of a connection that is given up.
+                # Twisted reports an aborted connection with various exceptions.
                 raise CancelledError from None
             if isinstance(error, Undelivered):
                 raise
-            # No receiver is to stop the shop.
+            # A faulty subscriber must not stop the shop.
             self._logger.failure("{receiver} broke", receiver=self._receiver.name)
             raise Undelivered(described(error)) from None
 
     async def _fail(self, found: state.Receiver, error: Undelivered) -> state.Receiver:
-        """Record a new reason. Stop a receiver that is gone or has failed for days."""
+        """Record a failure, unless its reason is already recorded.
+
+        The subscriber is suspended if it is gone or has been failing for days.
+        """
         now, why = self._store.now(), str(error)
         since = now if found.failing_since is None else found.failing_since
         gone = isinstance(error, ReceiverGone)
@@ -221,7 +226,7 @@ class Delivery:
         return await self._timely(self._store.read(query))
 
     async def _note(self, now: state.Receiver) -> state.Receiver:
-        """Have the log know how the receiver is."""
+        """Record the subscriber's state in the inventory's log."""
         await self._timely(self._store.propose(NoteReceiver(*astuple(now))))
         return now
 

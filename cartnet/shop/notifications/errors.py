@@ -6,12 +6,12 @@ from cartnet.base.quoting import one_line
 
 
 class Undelivered(Exception):
-    """The receiver accepts nothing at the moment, so all its events wait.
+    """The subscriber accepts nothing at the moment, so all its events wait.
 
-    The message says why in one line. It is logged and replicated, so it must contain
-    no customer's address and no password.
+    The message gives the reason in one line. It is logged and replicated, so it must
+    contain no customer's address and no password.
 
-    :ivar retry_after: the number of seconds that the receiver asks us to wait.
+    :ivar retry_after: the number of seconds that the subscriber asks us to wait.
     """
 
     def __init__(self, why: str, *, retry_after: float = 0.0) -> None:
@@ -20,7 +20,7 @@ class Undelivered(Exception):
 
 
 class ReceiverGone(Undelivered):
-    """The receiver wants no more events. It is paused until somebody resumes it."""
+    """The subscriber wants no more events. It is suspended until staff resume it."""
 
 
 class MailRejected(Exception):
@@ -37,5 +37,5 @@ class MailRejected(Exception):
 
 
 def described(error: BaseException) -> str:
-    """Return the first line of what an error says, or its name."""
+    """Return the first line of an error's message, or else the name of its class."""
     return one_line(str(error).partition("\n")[0] or type(error).__name__, 200)

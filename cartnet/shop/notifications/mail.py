@@ -34,10 +34,10 @@ class Mailer:
     async def send(self, message: Message, message_id: str) -> None:
         """Make one attempt to send a message.
 
-        :param message_id: the same for every attempt, so that mail programs recognise
-            a duplicate.
-        :raises Undelivered: the server accepts no mail at the moment.
-        :raises MailRejected: this message was not accepted, or cannot be addressed.
+        :param message_id: the same for every attempt, so that mail clients recognise a
+            duplicate.
+        :raises Undelivered: if the server accepts no mail at the moment.
+        :raises MailRejected: if this message was not accepted, or cannot be addressed.
         """
         sender, recipient = self._settings.sender, self._recipient(message.to)
         await submit(
@@ -61,10 +61,10 @@ class Mailer:
 
 @dataclass(frozen=True)
 class MailReceiver:
-    """A receiver of the order feed that is reached by mail: the customers or the owner.
+    """A subscriber to the order feed that gets mail: the customers or the owner.
 
-    :ivar name: its name in the log.
-    :ivar write: returns the message for an order's latest change, if there is one.
+    :ivar name: the name under which the inventory's log records its progress.
+    :ivar compose: returns the message for an order's latest change, if there is one.
     """
 
     name: str
@@ -73,7 +73,7 @@ class MailReceiver:
 
 
 def _mailbox(configured: str) -> str:
-    """Return a configured address for the envelope; it may be ``Shop<a@example>``."""
+    """Return the bare address of a configured one such as ``Shop <a@example>``."""
     return parseaddr(configured)[1] or configured
 
 

@@ -1,4 +1,4 @@
-"""Sends the mails of one receiver so that no single mail holds up the others.
+"""Sends the mails of one subscriber so that no single mail holds up the others.
 
 A mail that is rejected, or that the server is slow to accept, is recorded in the
 inventory's log, and the feed moves on. Whichever process leads the inventory retries
@@ -46,30 +46,30 @@ PATIENCE_SECONDS: Final = 10.0
 """An attempt that takes longer continues in the background, and the next one begins."""
 
 CONNECTIONS_MAX: Final = 8
-"""First attempts that may run at once. Retries have the same number to themselves."""
+"""The limit on concurrent first attempts. Retries have a separate, equal limit."""
 
 POLL_SECONDS: Final = 2.0
 
 RETRY_SECONDS_MIN: Final = 60
 RETRY_SECONDS_MAX: Final = 3600
-"""Between these bounds, the pause before a retry is as long as the mail has waited."""
+"""A retry is delayed by the mail's age, clamped to these bounds."""
 
 GIVE_UP_SECONDS: Final = 5 * 24 * 3600
-"""A mail that is still deferred then has failed (RFC 5321, section 4.5.4.1)."""
+"""A mail that is still deferred after this long has failed (RFC 5321, 4.5.4.1)."""
 
 FAILED_KEPT_SECONDS: Final = 30 * 24 * 3600
 
 UNRECORDED_SECONDS_MAX: Final = 15 * 60
-"""How long a deferred mail may hold up the others while the log cannot record it."""
+"""The longest that a deferred mail may block others while the log cannot record it."""
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
 
 class MailQueue:
-    """Sends new mails as :meth:`send` is given their events, and retries deferred ones.
+    """Sends the mail for each new event, and retries deferred mails.
 
-    :param store: the inventory's.
-    :param failed: called with any unexpected failure of the background work.
+    :param store: the inventory's store.
+    :param on_failure: called with any unexpected failure of the background work.
     """
 
     def __init__(
@@ -92,7 +92,7 @@ class MailQueue:
         self._first_attempts = Turns(CONNECTIONS_MAX)
         self._retries = Turns(CONNECTIONS_MAX)
         self._tasks: list[Deferred[Any]] = []
-        # The places of the mails that are being sent, until their outcome is recorded.
+        # The feed offsets of the mails being sent, until their outcome is recorded.
         self._busy: set[int] = set()
         # During an upgrade: the current mail's cursor, and when it was first tried.
         self._unrecorded = "", 0.0
@@ -170,7 +170,7 @@ class MailQueue:
     async def _attempt(
         self, cursor: str, order: Order
     ) -> MailRejected | Undelivered | None:
-        """Write a mail and send it; return the error, or None on success."""
+        """Compose a mail and send it. Return the error, or None on success."""
         receiver = self._receiver
         try:
             message = receiver.write(order)
@@ -222,7 +222,7 @@ class MailQueue:
             await self._settle(mail, self._attempt(*found))
 
     async def _event_of(self, mail: UndeliveredMail) -> tuple[str, Order] | None:
-        """Return the cursor and the order of a mail's event; None if that is lost."""
+        """Return the cursor and the order of a mail's event, or None if it was lost."""
         feed_id = await self._read(group_id)
         after = f"{feed_id}-{mail.place - 1}" if mail.place > 1 else None
         deadline = self._clock.seconds() + self._request_timeout
@@ -251,7 +251,7 @@ class MailQueue:
     ) -> None:
         now, why = self._store.now(), str(error)
         waited = now - mail.first_tried_at
-        # No mail fails because the server is away, however long that lasts.
+        # An unreachable server never makes a mail fail, however long that lasts.
         failed = isinstance(error, MailRejected) and (
             error.permanent or waited >= GIVE_UP_SECONDS
         )
@@ -283,8 +283,10 @@ class MailQueue:
         return await self._until_answered(lambda: self._store.read(query))
 
     async def _until_answered(self, ask: Callable[[], Deferred[T]]) -> T:
-        """Repeat a request to the store until it succeeds: a lost outcome would
-        duplicate a mail."""
+        """Retry a request to the store until it succeeds.
+
+        Losing the record of an outcome would duplicate a mail.
+        """
         while True:
             with suppress(Refused):
                 return await within(self._clock, self._request_timeout, ask(), _late)
@@ -305,7 +307,7 @@ class MailQueue:
         return task.addErrback(self._failed)
 
     async def _ends_soon(self, task: Deferred[Any]) -> bool:
-        """Wait for a task for a short time; return whether it has ended."""
+        """Wait up to ``PATIENCE_SECONDS``, and return whether a task has ended."""
         ended: Deferred[bool] = Deferred()
         _finally(task, lambda: None if ended.called else ended.callback(True))
         ended.addTimeout(PATIENCE_SECONDS, self._clock, lambda *_: False)

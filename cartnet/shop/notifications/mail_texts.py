@@ -1,4 +1,4 @@
-"""What people are written about an order: plain text, in words."""
+"""The subjects and plain-text bodies of the shop's mails."""
 
 from __future__ import annotations
 
@@ -17,16 +17,17 @@ if TYPE_CHECKING:
     from cartnet.shop.machines.results import Order, ShownLine
 
 _ISOLATED: Final = "\u2068{}\u2069"
-"""First strong isolate, and its end: what stands within turns nothing around it."""
+"""Unicode's first strong isolate, which keeps a text's direction from leaking out."""
 
 _TURNING: Final = frozenset({"R", "AL", "AN", "RLE", "RLO", "LRE", "LRO", "PDF", "RLI"})
 
 
 @dataclass(frozen=True)
 class Message:
-    """
-    :ivar to: the address, as somebody has typed it.
-    :ivar at: when it happened, in Unix seconds.
+    """A mail that is ready to be encoded.
+
+    :ivar to: the recipient's address, as the user typed it.
+    :ivar at: the time of the event that the mail is about, in Unix seconds.
     """
 
     to: str
@@ -36,7 +37,7 @@ class Message:
 
 
 def happened(order: Order) -> tuple[str, str]:
-    """Return what an event is about, and how the order stands since."""
+    """Return the kind of an order's latest change, and its status after that change."""
     return order.changes[-1].what if order.changes else order.status, order.status
 
 
@@ -45,7 +46,7 @@ def _at(order: Order) -> int:
 
 
 def to_shopper(shop: Shop, order: Order) -> Message | None:
-    """Return what the one who ordered is written, if anything."""
+    """Return the customer's mail about an order's latest change, if it has one."""
     address = order.contact and order.contact.email
     if not address:
         return None
@@ -90,7 +91,7 @@ def to_shopper(shop: Shop, order: Order) -> Message | None:
 
 
 def _why(order: Order) -> Iterator[str]:
-    """Say why an order was cancelled, if anybody has said so."""
+    """Yield the reason for an order's cancellation, if it is known."""
     [*_, change] = order.changes or ()
     if change.by is None:
         yield "It was not paid in time."
@@ -99,13 +100,13 @@ def _why(order: Order) -> Iterator[str]:
 
 
 def _owed(shop: Shop, order: Order) -> Iterator[str]:
-    """Say that what was paid for an order will be paid back, if anything was."""
+    """Yield the promise of a refund, if the order was paid."""
     if order.payment is not None:
         yield f"The shop pays you {_money(shop, order, order.payment.amount)} back."
 
 
 def to_owner(shop: Shop, owner: str, order: Order) -> Message | None:
-    """Return what the owner is written of an order that has come, if it has."""
+    """Return the owner's mail about a new order, or None for any other change."""
     if happened(order) not in (("placed", "placed"), ("paid", "placed")):
         return None
     contact = order.contact
@@ -121,7 +122,7 @@ def to_owner(shop: Shop, owner: str, order: Order) -> Message | None:
 
 
 def given_up(shop: Shop, owner: str, receiver: str, why: str, at: int) -> Message:
-    """Return what the owner is written of a receiver that is tried no more."""
+    """Return the owner's mail about a subscriber that has been suspended."""
     text = (
         f"{receiver} does not accept events: {shown(why)}\n\n"
         "It is tried no more. Nothing is lost: once it works again, resume it on the"
@@ -133,7 +134,7 @@ def given_up(shop: Shop, owner: str, receiver: str, why: str, at: int) -> Messag
 
 
 def new_password(shop: Shop, to: str, username: str, link: str, at: int) -> Message:
-    """Return what whoever has forgotten their password is written."""
+    """Return the mail with a password reset link."""
     text = (
         f"Somebody, you perhaps, has asked for a new password for {shown(username)}."
         f" This link sets one, within an hour and once:\n\n{link}\n\n"
@@ -181,7 +182,7 @@ def _name(order: Order) -> str:
 
 
 def shown(text: str) -> str:
-    """Return what somebody has typed so that it changes nothing around it."""
+    """Isolate user input, so that right-to-left text cannot reorder the mail."""
     if any(unicodedata.bidirectional(each) in _TURNING for each in text):
         return "\n".join(_ISOLATED.format(line) for line in text.split("\n"))
     return text

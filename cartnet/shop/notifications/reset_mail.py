@@ -1,6 +1,6 @@
-"""Links to new passwords, by mail: at once, or within some minutes.
+"""Mails password reset links, retrying for a few minutes.
 
-None is kept on disk: who gets no mail asks again.
+The links are not stored on disk. A user who gets no mail requests a new link.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ CONNECTIONS_MAX: Final = 32
 
 
 class LinkMail:
-    """Mails links, while whoever has asked for one is answered already."""
+    """Sends reset mails in the background, so that the request need not wait."""
 
     def __init__(
         self, shop: Shop, mail: Mail, reactor: Any, seams: Seams, logger: Logger
@@ -47,7 +47,7 @@ class LinkMail:
         self._waiting = 0
 
     def __call__(self, address: str, username: str, link: str) -> None:
-        """Have a link to a new password mailed, if that can be had soon."""
+        """Queue a reset mail, or drop it if too many are waiting."""
         if self._waiting >= RESET_MAILS_WAITING_MAX:
             self._logger.warn("a link to a new password is not sent: too many wait")
             return

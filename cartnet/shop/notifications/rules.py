@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def note(tables: Tables, command: NoteMail) -> Nothing:
-    """Record an undelivered mail and move its receiver past the event, in one step.
+    """Record an undelivered mail and advance its subscriber, in one step.
 
     A new leader therefore finds the mail in the feed or in this table, never in both.
     """
@@ -54,12 +54,12 @@ def of_order(tables: Tables, order: str | None) -> list[UndeliveredMail]:
 
 
 def of_receiver(tables: Tables, name: str) -> list[UndeliveredMail]:
-    """Return the undelivered mails of one receiver, oldest first."""
+    """Return the undelivered mails of one subscriber, oldest first."""
     return tables.select(UndeliveredMail, "name = ? ORDER BY place", name)
 
 
 def due(tables: Tables, name: str, now: int) -> list[UndeliveredMail]:
-    """Return a receiver's mails that are due to be retried or forgotten.
+    """Return a subscriber's mails that are due to be retried or forgotten.
 
     Mails that are behind another one (:func:`is_behind`) are left out.
     """
@@ -75,7 +75,7 @@ def due(tables: Tables, name: str, now: int) -> list[UndeliveredMail]:
 
 
 def is_behind(tables: Tables, mail: UndeliveredMail) -> bool:
-    """Return whether the receiver has an earlier deferred mail about the same order."""
+    """Return whether an earlier mail about the same order is still deferred."""
     return any(
         other.name == mail.name and other.place < mail.place and not other.failed
         for other in of_order(tables, mail.order_id)

@@ -34,8 +34,11 @@ if TYPE_CHECKING:
 COMMAND_SECONDS: Final = 5 * 60
 DATA_SECONDS: Final = 2 * 60
 MESSAGE_SECONDS: Final = 10 * 60
-"""The timeouts of RFC 5321, section 4.5.3.2. The last is long because a server that is
-still working on a message usually delivers it, so that a retry makes a duplicate."""
+"""The timeouts of RFC 5321, section 4.5.3.2.
+
+The last is long because a server that is still working on a message usually delivers
+it, so a retry would create a duplicate.
+"""
 
 REPLY_BYTES_MAX: Final = 64 * 1024
 
@@ -192,7 +195,7 @@ async def _open_session(connection: _Connection, server: Mail) -> dict[str, list
         user, password = server.user.encode(), (server.password or "").encode()
         reply = await _log_in(connection, extensions.get("AUTH", []), user, password)
         if reply.code != 235:
-            # The server's own words may repeat the credentials.
+            # Omit the server's text, which may repeat the credentials.
             raise Undelivered(
                 f"the server answers AUTH with {reply.codes}:"
                 " check [mail] user and password"
@@ -279,7 +282,7 @@ async def _mail_step(
     seconds: float = COMMAND_SECONDS,
     expected: int = 2,
 ) -> None:
-    """Do a step whose failure may be due to this mail, and so must delay no other.
+    """Run a step whose failure may be specific to this mail, and must not block others.
 
     :param expected: the first digit of a positive reply.
     """

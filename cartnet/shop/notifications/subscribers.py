@@ -1,4 +1,4 @@
-"""Who gets the feed of orders, by the configuration; and what sends it to them."""
+"""Creates the configured subscribers to the order feed, and runs their deliveries."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.feed import OrderFeed
 
 WARNING_SECONDS_MAX: Final = 60.0
-"""A stopped receiver cannot be resumed while the owner is being told about it."""
+"""The timeout of the owner's alert. The subscriber cannot be resumed until it ends."""
 
 
 def receivers(
     configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
 ) -> list[Receiver | MailReceiver]:
-    """Make all that the configuration names."""
+    """Create the webhook and mail subscribers that the configuration lists."""
     found: list[Receiver | MailReceiver] = [
         WebhookReceiver(webhook, reactor, seams.wall)
         for webhook in configuration.webhooks
@@ -49,9 +49,9 @@ def receivers(
 def warning(
     configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
 ) -> GivenUp:
-    """Return what writes to the owner of a receiver that is given up, and why.
+    """Return a function that mails the owner when a subscriber is suspended.
 
-    One try: the page of the programs has it as well.
+    It makes only one attempt, since the operator's page shows the suspension too.
     """
     mail, shop = configuration.mail, configuration.shop
 
@@ -76,7 +76,7 @@ def warning(
 
 
 class Deliveries:
-    """Sends to all receivers, for as long as this replica leads the inventory."""
+    """Delivers to all subscribers, for as long as this replica leads the inventory."""
 
     def __init__(
         self,
@@ -85,9 +85,9 @@ class Deliveries:
         mail_feed: OrderFeed,
         begin: Callable[..., Delivery],
     ) -> None:
-        """
-        :param mail_feed: like ``feed``, but with the orders' private links.
-        :param begin: takes a receiver and a feed as ``orders``, and begins delivery.
+        """:param mail_feed: like ``feed``, but with the orders' private links.
+        :param start_delivery: starts a delivery, given a subscriber and a feed as
+            ``orders``.
         """
         self._receivers = receivers
         self._feed = feed
@@ -96,14 +96,14 @@ class Deliveries:
         self._deliveries: list[Delivery] = []
 
     def led(self) -> None:
-        """Begin."""
+        """Start a delivery for each subscriber."""
         assert not self._deliveries, "a leader is deposed before it leads again"
         for receiver in self._receivers:
             feed = self._mail_feed if isinstance(receiver, MailReceiver) else self._feed
             self._deliveries.append(self._begin(receiver, orders=feed))
 
     def deposed(self) -> None:
-        """Leave it to the next leader."""
+        """Stop all deliveries, leaving them to the next leader."""
         deliveries, self._deliveries = self._deliveries, []
         for delivery in deliveries:
             delivery.stop()

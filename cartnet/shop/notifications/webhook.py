@@ -1,4 +1,4 @@
-"""An event as a POST, with the headers and the signature of Standard Webhooks 1.0."""
+"""Posts events with the headers and signature of Standard Webhooks 1.0."""
 
 from __future__ import annotations
 
@@ -33,9 +33,11 @@ _USERINFO: Final = re.compile(r"(?<=://)([^/?#]*)@")
 
 
 class WebhookReceiver:
-    """Whoever answers with 2xx has an event; redirects are not followed.
+    """Posts events to a URL. Any 2xx response acknowledges an event.
 
-    :param wall: Unix time in seconds.
+    Redirects are not followed.
+
+    :param wall: returns the Unix time in seconds.
     """
 
     def __init__(
@@ -55,8 +57,9 @@ class WebhookReceiver:
     async def send(self, event: Event) -> None:
         """Post an event.
 
-        :raises ReceiverGone: the answer was 410.
-        :raises Undelivered: the answer was another one, or none.
+        :raises SubscriberGone: if the response has the status 410.
+        :raises Undelivered: if there is no response, or it has any other status than
+            2xx.
         """
         body = msgspec.json.encode(event)
         headers: dict[bytes | str, bytes | str] = {
@@ -75,7 +78,7 @@ class WebhookReceiver:
                 "its url is not valid; percent-encode / ? and # in a password"
             ) from None
         except Exception as error:
-            # What can go wrong on the way to somebody else's server has no one type.
+            # Errors of name resolution, sockets, TLS and HTTP have no common base.
             cause = _cause(error)
             if isinstance(cause, CancelledError):
                 raise cause from None
@@ -118,7 +121,7 @@ def _retry_after(header: str, now: float) -> float:
 def signed(
     secret: bytes, name: str, time: float, body: bytes
 ) -> dict[bytes | str, bytes | str]:
-    """Return the headers by which a receiver knows who has sent a body, and when."""
+    """Return the headers that let a subscriber verify a body's sender and time."""
     content = f"{name}.{int(time)}.".encode() + body
     signature = base64.b64encode(hmac.digest(secret, content, hashlib.sha256)).decode()
     return {
@@ -129,7 +132,7 @@ def signed(
 
 
 class _Unread(Protocol):
-    """The status says all: whatever follows is not waited for."""
+    """Closes the connection without reading the body, since only the status matters."""
 
     @override
     def connectionMade(self) -> None:
@@ -138,6 +141,6 @@ class _Unread(Protocol):
 
 
 def _cause(error: Exception) -> Exception:
-    """Twisted wraps what has happened to a request in progress."""
+    """Unwrap the error that Twisted wraps when a request fails part-way."""
     reasons = getattr(error, "reasons", None)
     return reasons[0].value if reasons else error

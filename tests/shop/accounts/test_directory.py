@@ -1,4 +1,4 @@
-"""Where usernames live."""
+"""Tests for the directory, and for the state that every group has."""
 
 from __future__ import annotations
 
@@ -13,10 +13,9 @@ from tests.shop.feeding import Group
 
 
 class DirectoryTests(SynchronousTestCase):
-    """A username has one home, for ever (S9)."""
+    """A username is assigned to one shard permanently (S9)."""
 
     def test_first_home_stands(self) -> None:
-        """Of two shards drawn for one name the first in the log is its home."""
         group = Group("balancer")
 
         first = group.do(AssignShard("ada", "s2"))
@@ -27,17 +26,16 @@ class DirectoryTests(SynchronousTestCase):
         self.assertEqual(group.read(lambda c: directory.locate(c, "ada")), "s2")
 
     def test_unknown(self) -> None:
-        """A name that nobody asked a home for has none."""
         group = Group("balancer")
 
         self.assertIsNone(group.read(lambda c: directory.locate(c, "ada")))
 
 
 class FoundTests(SynchronousTestCase):
-    """A group is founded once."""
+    """The id and the log time of a group."""
 
     def test_first_id_stands(self) -> None:
-        """Where two leaders found a group, the first id in the log is the group's."""
+        """If two leaders initialise a group, the first id in the log wins."""
         for kind in ("balancer", "shard", "inventory"):
             group = Group(kind, "first")
 
@@ -57,8 +55,7 @@ class FoundTests(SynchronousTestCase):
         self.assertEqual(log_time, time)
 
     def test_log_time_goes_on(self) -> None:
-        """Where most clocks were wrong once it goes on from where it is, at their pace;
-        what people see as a date is right."""
+        """After the clocks are corrected, log time advances and dates are right."""
         group = Group("balancer")
         right, group.time = group.time, group.time + 5_000
         group.do(AssignShard("ada", "s1"))

@@ -1,4 +1,4 @@
-"""Sessions that end when nobody uses them."""
+"""Tests for the idle timeout of sessions."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class IdlenessTests(SynchronousTestCase):
         return True
 
     def test_ends_when_idle(self) -> None:
-        """A customer's and the operator's, but never before the time is over."""
+        """Customer and operator sessions expire when idle, but never early."""
         ada, operator = self.market.log_in("s1", "ada"), self.market.operator
         unused = self.market.log_in("s1", "bob")
         for pause in (LEAD - 2, IDLE - 1, 1, LEAD, IDLE - 1, 30, IDLE - 1):
@@ -41,7 +41,7 @@ class IdlenessTests(SynchronousTestCase):
         self.assertFalse(self.stands(operator))
 
     def test_few_entries(self) -> None:
-        """Calls each second cost an entry for each lead, and invented tokens none."""
+        """Constant use costs one log entry per margin, and made-up tokens cost none."""
         ada, times = self.market.log_in("s1", "ada"), set()
         for second in range(3 * LEAD + 10):
             self.assertTrue(self.stands(ada, 1))
@@ -51,7 +51,7 @@ class IdlenessTests(SynchronousTestCase):
         self.assertEqual(len(times), 1 + 3)
 
     def test_guests_and_programs(self) -> None:
-        """Who cannot log in again is not logged out."""
+        """Guests and API clients cannot log in again, so they have no idle timeout."""
         market = self.market
         guest = market.ask("create_guest")["session"]
         made = market.ask("create_token", market.operator, name="a", rights=["orders"])
@@ -59,7 +59,7 @@ class IdlenessTests(SynchronousTestCase):
             self.assertTrue(self.stands(session, 10 * IDLE))
 
     def test_upgrade(self) -> None:
-        """Older members hear nothing of it; then it holds for old sessions too."""
+        """The timeout starts after the upgrade, and applies to older sessions too."""
         self.market.groups["s1"].version = versions.DESCRIBED
         ada = self.market.log_in("s1", "ada")
         self.assertTrue(self.stands(ada, 10 * IDLE))

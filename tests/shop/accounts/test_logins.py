@@ -1,4 +1,4 @@
-"""Passwords of shoppers, as they are proved, changed and hashed anew."""
+"""Tests for changing a customer's password, and for rehashing it at login."""
 
 from __future__ import annotations
 
@@ -17,18 +17,17 @@ NEW = "another password"
 
 
 class OwnPasswordTests(ShardTestCase):
-    """An account's user sets another one."""
+    """A user changes their own password."""
 
     def change(self, session: str, password: str = ADA["password"]) -> str:
-        """Return what comes of it."""
+        """Try to change the password, and return the username or the error code."""
         change = {"password": password, "new_password": NEW}
         if password != ADA["password"]:
             return self.refused("change_password", change, session=session).code
         return str(self.ok("change_password", change, session=session)["user"])
 
     def test_changed(self) -> None:
-        """Whoever has a session alone cannot; who knows the password can, and is the
-        only one who stays logged in."""
+        """A change needs the old password, and ends all other sessions."""
         here, there = self.login(), self.ok("login", ADA)["session"]
         self.assertEqual(self.change(here, "wrong password"), "forbidden")
 
@@ -40,7 +39,7 @@ class OwnPasswordTests(ShardTestCase):
         self.ok("login", {**ADA, "password": NEW})
 
     def test_guessing_is_slowed_down(self) -> None:
-        """A stolen session tries passwords no faster than a login does."""
+        """A stolen session cannot guess passwords faster than a login can."""
         session = self.login()
         codes = [
             self.change(session, "wrong password")
@@ -51,11 +50,11 @@ class OwnPasswordTests(ShardTestCase):
 
 
 class RenewedHashTests(ShardTestCase):
-    """Nobody but a login has the password to make a better hash of."""
+    """A weak hash is replaced at login, the only time that the password is known."""
 
     def setUp(self) -> None:
         super().setUp()
-        # What the double does is no argon2.
+        # The fake hasher does not produce Argon2 hashes.
         double: Any = self.shop.hasher
         double.hash, double.verify = Argon2Hasher().hash, Argon2Hasher().verify
         hasher = PasswordHasher(time_cost=1, memory_cost=8, parallelism=1)
@@ -69,7 +68,7 @@ class RenewedHashTests(ShardTestCase):
         return account.password_hash
 
     def test_login(self) -> None:
-        """A login makes a better one, once, and ends no other session."""
+        """A login rehashes the password once, and ends no other session."""
         self.shop.shard.version = versions.HANDLED
         before = self.ok("login", ADA)["session"]
         self.assertEqual(self.kept(), self.weak)
@@ -85,7 +84,6 @@ class RenewedHashTests(ShardTestCase):
         self.assertEqual(self.kept(), renewed)
 
     def test_two_at_once(self) -> None:
-        """Of two logins that both make one, neither is told that it is wrong."""
         self.shop.shard.holds = True
         logins = [self.shop.send(LEADER, "login", ADA) for _ in range(2)]
         self.shop.shard.commit()

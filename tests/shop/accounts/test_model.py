@@ -1,5 +1,5 @@
-# ruff: noqa: RUF001 (letters that look alike are what this is about)
-"""Accounts, sessions and what is left of them, against a plain model."""
+# ruff: noqa: RUF001 (these tests use confusable letters)
+"""Checks accounts, sessions and their erasure against a simple model."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ CONTACT = contacts.stored(Contact("Ann", "ann@example.com"))
 
 @dataclass
 class Person:
-    """An account; ``password`` is its hash, and empty for a guest."""
+    """The model of an account. ``password`` is its hash, which is empty for a guest."""
 
     password: str
     email: str | None = None
@@ -67,7 +67,7 @@ class Person:
 
 
 class AccountModel(RuleBasedStateMachine):
-    """Commands of all kinds; who is logged in, and what is kept, are the model's."""
+    """Applies random account commands to both a shard and the model."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -81,7 +81,7 @@ class AccountModel(RuleBasedStateMachine):
         return f"{what}-{self.drawn}"
 
     def answers(self, answer: Answer, *expected: Answer | str) -> None:
-        """An answer is one of these, or a refusal with one of these codes."""
+        """Assert that a result, or its rejection code, is one of ``expected``."""
         found = answer.code if isinstance(answer, Refusal) else answer
         assert found in expected, (answer, expected)
 
@@ -90,7 +90,7 @@ class AccountModel(RuleBasedStateMachine):
 
     @rule(name=NAMES)
     def create(self, name: str) -> None:
-        """Of names that look alike there is one account, the first."""
+        """Among confusable names, only the first gets an account."""
         looks = skeleton(name)
         command = CreateAccount(name, self.draw("hash"), None, f"{name}@x", looks)
         alike = [each for each in self.people if skeleton(each) == looks]
@@ -121,7 +121,7 @@ class AccountModel(RuleBasedStateMachine):
 
     @rule(name=NAMES, knows=st.booleans(), again=st.booleans(), choice=CHOICES)
     def set_password(self, name: str, knows: bool, again: bool, choice: int) -> None:
-        """Whoever knows the former one sets it, and stays; all others are out."""
+        """A change needs the old password, and ends all sessions but the caller's."""
         person = self.people.get(name)
         was = person.password if person and knows else "another"
         mine = (
@@ -154,7 +154,7 @@ class AccountModel(RuleBasedStateMachine):
 
     @rule(name=NAMES, owner=NAMES, choice=CHOICES)
     def reset(self, name: str, owner: str, choice: int) -> None:
-        """A token sets the password of its account alone, in time and once."""
+        """A reset token works once, for its own account, until it expires."""
         tokens = sorted(self.people[owner].resets) if owner in self.people else []
         token = tokens[choice % len(tokens)] if tokens else "none"
         command = SetPassword(name, self.draw("hash"), reset=token)
@@ -189,7 +189,7 @@ class AccountModel(RuleBasedStateMachine):
             self._gone(name)
 
     def _gone(self, name: str) -> None:
-        """Orders are all that a guest leaves behind."""
+        """Erase a guest from the model, keeping only their orders."""
         person = self.people[name]
         person.password = "gone"
         if not person.orders:
@@ -212,7 +212,7 @@ class AccountModel(RuleBasedStateMachine):
     @precondition(lambda self: self.people)
     @rule(choice=CHOICES, knows_contact=st.booleans())
     def check_out(self, choice: int, knows_contact: bool) -> None:
-        """A guest has to say where mail goes."""
+        """A guest must give contact details to check out."""
         name = self.chosen(choice)
         if not self.people[name].sessions:
             return
@@ -258,7 +258,7 @@ class AccountModel(RuleBasedStateMachine):
     @precondition(lambda self: self.people)
     @rule(choice=CHOICES)
     def delete(self, choice: int) -> None:
-        """Nobody is forgotten whom the shop still needs to know."""
+        """An account with open orders cannot be deleted."""
         name = self.chosen(choice)
         answer = self.group.do(DeleteAccount(name))
         if set(self.people[name].orders.values()) <= {"shipped"}:
@@ -282,7 +282,7 @@ class AccountModel(RuleBasedStateMachine):
 
     @invariant()
     def nothing_else_is_left(self) -> None:
-        """No table has anything of those who have gone."""
+        """No table contains data of erased users."""
         rows = self.group.replica.rows
         frozen = {name for name, _ in self.pending}
         there = {n for n, each in self.people.items() if each.password != "gone"}
@@ -307,10 +307,8 @@ class AccountModel(RuleBasedStateMachine):
 
 
 class AccountModelTests(SynchronousTestCase):
-    """Accounts are what their model says."""
-
     def test_model(self) -> None:
-        """Who is logged in and what is kept are the model's; replicas are equal."""
+        """Sessions and stored data match the model, and all replicas agree."""
         run_state_machine_as_test(
             AccountModel, settings=examples(60, stateful_step_count=40)
         )

@@ -1,4 +1,4 @@
-"""The file of the operator's first password."""
+"""Tests for the file that holds the operator's generated password."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from cartnet.shop.accounts.password_file import PasswordFile
 
 
 class PasswordFileTests(SynchronousTestCase):
-    """Two replicas that share a folder."""
+    """The replicas in these tests share one directory."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -19,11 +19,10 @@ class PasswordFileTests(SynchronousTestCase):
         self.told = self.folder / "operator-password"
 
     def file(self, replica: str = "it0") -> PasswordFile:
-        """What an incarnation has."""
+        """Return a new instance, as a replica has after a restart."""
         return PasswordFile(self.told, replica)
 
     def test_kept(self) -> None:
-        """What was proposed is known to the next incarnation, which may tell it."""
         self.assertIsNone(self.file().proposed())
         self.file().propose("first")
         self.assertEqual(self.file().proposed(), "first")
@@ -38,7 +37,7 @@ class PasswordFileTests(SynchronousTestCase):
         self.assertEqual([*self.folder.iterdir()], [self.told])
 
     def test_dropped(self) -> None:
-        """What is dropped leaves nothing, and no other replica's alone."""
+        """Discarding is idempotent, and leaves other replicas' passwords alone."""
         self.file("it0").propose("first")
         self.file("it1").propose("second")
         self.file("it1").drop()
@@ -48,7 +47,6 @@ class PasswordFileTests(SynchronousTestCase):
         self.assertEqual(self.file("it0").proposed(), "first")
 
     def test_cut_off(self) -> None:
-        """What a crash cut off while it was written was not proposed."""
         self.file().propose("first")
         (mine,) = self.folder.iterdir()
         mine.write_bytes(b"fir")

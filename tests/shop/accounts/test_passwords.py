@@ -17,7 +17,7 @@ from tests.shop.memory import FastHasher, counting_bytes
 
 
 class Threads:
-    """Threads that end when they are told to."""
+    """Fake threads, which finish only when the test lets them."""
 
     def __init__(self) -> None:
         self.running: list[tuple[Deferred[Any], Any]] = []
@@ -33,10 +33,10 @@ class Threads:
 
 
 class Argon2Tests(SynchronousTestCase):
-    """The product's hashes."""
+    """Tests for the real hasher."""
 
     def test_parameters(self) -> None:
-        """Hashes are argon2id with 19 MiB, two passes and one lane; so is the dummy."""
+        """All hashes use Argon2id with 19 MiB, two passes and one lane."""
         hasher = Argon2Hasher()
 
         made = hasher.hash("correct horse", b"0123456789abcdef")
@@ -53,7 +53,7 @@ class Argon2Tests(SynchronousTestCase):
         self.assertFalse(hasher.verify("not a hash", "correct horse"))
 
     def test_long_passwords(self) -> None:
-        """Each character counts, up to the last of the longest password."""
+        """Even the last character of the longest password is significant."""
         hasher, longest = Argon2Hasher(), "é" * PASSWORD_CHARACTERS_MAX
         made = hasher.hash(longest, b"0123456789abcdef")
 
@@ -62,7 +62,7 @@ class Argon2Tests(SynchronousTestCase):
 
 
 class PasswordsTests(SynchronousTestCase):
-    """Hashing is slow on purpose, and must not take the process along."""
+    """Hashing is slow on purpose, so it must not overload the process."""
 
     def setUp(self) -> None:
         self.threads = Threads()
@@ -88,7 +88,7 @@ class PasswordsTests(SynchronousTestCase):
             self.assertTrue(self.successResultOf(Deferred.fromCoroutine(verified)))
 
     def test_without_a_hash_the_work_is_the_same(self) -> None:
-        """An unknown user costs one verification of the dummy, and is never right."""
+        """An unknown user is verified against the dummy hash, and always fails."""
         hasher = FastHasher()
         passwords = Passwords(hasher, execute, counting_bytes())
 
@@ -99,7 +99,6 @@ class PasswordsTests(SynchronousTestCase):
         self.assertEqual(hasher.verified, [hasher.dummy, hasher.dummy])
 
     def test_few_at_once(self) -> None:
-        """Two threads hash; the third waits for one of them."""
         waits = [self._verify() for _ in range(5)]
         self.assertEqual(len(self.threads.running), HASHES_AT_ONCE_MAX)
 
@@ -110,7 +109,6 @@ class PasswordsTests(SynchronousTestCase):
             self.successResultOf(wait)
 
     def test_a_bounded_number_waits(self) -> None:
-        """One more than may wait is told so at once."""
         waits = [self._verify() for _ in range(HASHES_AT_ONCE_MAX + HASHES_WAITING_MAX)]
 
         refused = self.failureResultOf(self._verify(), Refused).value
@@ -120,7 +118,6 @@ class PasswordsTests(SynchronousTestCase):
             self.threads.finish_one()
 
     def test_a_cancelled_wait_leaves_the_queue(self) -> None:
-        """Who gives up waiting costs no hash."""
         running = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
         waiting = self._verify()
 
@@ -146,7 +143,7 @@ class PasswordsTests(SynchronousTestCase):
         self.successResultOf(waiting)
 
     def test_allowed_is_asked_when_the_turn_comes(self) -> None:
-        """Of attempts sent at once the late ones see how the early ones ended."""
+        """Later attempts can therefore be throttled by the failures of earlier ones."""
         asked: list[str] = []
 
         def refuse() -> None:
@@ -165,8 +162,6 @@ class PasswordsTests(SynchronousTestCase):
         self.successResultOf(running[1])
 
     def test_all_are_refused_at_once(self) -> None:
-        """However many are not allowed any more when their turn comes, no turn is
-        lost."""
 
         def refuse() -> None:
             raise Refused("rate_limited", "later")

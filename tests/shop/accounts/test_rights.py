@@ -1,4 +1,4 @@
-"""One table says who may ask for what, and the balancers and consoles keep to it."""
+"""Balancers and consoles enforce the rights that the call definitions declare."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
 
 
 class RightsTests(MarketCase):
-    """Each of the staff's calls, with each right."""
+    """Tries every staff call with every right."""
 
     def code(self, call: str, session: str | None) -> str:
         try:
@@ -40,7 +40,7 @@ class RightsTests(MarketCase):
         return "ok"
 
     def test_every_call(self) -> None:
-        """A right opens its own calls, and no other's; none opens the operator's."""
+        """A right allows only its own calls, and never the operator's."""
         tokens = {
             right: self.market.ask(
                 "create_token", self.operator, name=right, rights=[right]

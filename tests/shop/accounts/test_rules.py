@@ -1,4 +1,4 @@
-"""Accounts and sessions."""
+"""Tests for the state machine rules of accounts and sessions."""
 
 from __future__ import annotations
 
@@ -30,10 +30,8 @@ def session_user(group: Group, session: str) -> str | None:
 
 
 class AccountTests(SynchronousTestCase):
-    """Who has an account."""
-
     def test_created_once(self) -> None:
-        """The first to create a name has it; the next learn whose hash to verify."""
+        """The first creation wins, and later ones get its hash to verify against."""
         group = shard()
 
         first = group.do(CreateAccount("ada", "hash-1", "key-1"))
@@ -51,7 +49,7 @@ class AccountTests(SynchronousTestCase):
         )
 
     def test_no_key_is_not_the_same_key(self) -> None:
-        """Two creations without a key are two people."""
+        """Two creations without an idempotency key are not treated as a retry."""
         group = shard()
         group.do(CreateAccount("ada", "hash-1", None))
 
@@ -79,10 +77,8 @@ class AccountTests(SynchronousTestCase):
 
 
 class SessionTests(SynchronousTestCase):
-    """Who is logged in."""
-
     def test_opens_and_closes(self) -> None:
-        """A session is its user's from login to logout."""
+        """A session is valid from login until logout."""
         group = shard()
         group.do(CreateAccount("ada", "hash", None))
 
@@ -96,7 +92,7 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(group.do(CloseSession("session")), UNAUTHENTICATED)
 
     def test_password_changed_meanwhile(self) -> None:
-        """A login that was verified against another hash than the present one fails."""
+        """A login fails if the hash that it was verified against has since changed."""
         group = shard()
         group.do(CreateAccount("ada", "hash", None))
 
@@ -119,7 +115,7 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(len(group.replica.rows("sessions")), 1)
 
     def test_ends_by_log_time(self) -> None:
-        """A session that is too old is over, in the log as in reads, and is dropped."""
+        """An expired session is rejected by commands and reads, and is then deleted."""
         group = shard()
         session = group.log_in("ada")
 
@@ -134,7 +130,7 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(group.replica.rows("sessions"), [])
 
     def test_oldest_ends_at_the_bound(self) -> None:
-        """One login more than a user may have ends that user's oldest session alone."""
+        """A login beyond the limit ends that user's oldest session, and no other."""
         group = shard()
         others = group.log_in("bob")
         for number in range(SESSIONS_PER_USER_MAX):
@@ -150,10 +146,10 @@ class SessionTests(SynchronousTestCase):
 
 
 class KeptSessionTests(SynchronousTestCase):
-    """Sessions that end unless they are kept."""
+    """Sessions with an idle timeout, which expire unless they are extended."""
 
     def test_no_longer_than_any(self) -> None:
-        """Use does not move the end that a login has, nor bring a session back."""
+        """An extension neither exceeds the maximum lifetime nor revives a session."""
         group = inventory()
         session = group.log_in_operator()
         for _ in range(4):
@@ -165,7 +161,7 @@ class KeptSessionTests(SynchronousTestCase):
         self.assertIsNone(session_user(group, session))
 
     def test_forgotten_in_time(self) -> None:
-        """Whatever a replica has noted of later ends: others have no such note."""
+        """A shortened session is deleted on time, despite a later cached expiry."""
         group = shard()
         group.do(KeepSession(group.log_in("ada"), 60))
         group.do(OpenSession("ada", "hash-of-ada", "another", seconds=30))

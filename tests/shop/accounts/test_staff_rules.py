@@ -1,4 +1,4 @@
-"""Who may do what: the operator, and programs with tokens."""
+"""Tests for the state machine rules of API tokens and staff rights."""
 
 from __future__ import annotations
 
@@ -29,8 +29,6 @@ DAY = 24 * 3_600
 
 
 class TokenTests(SynchronousTestCase):
-    """Programs' tokens."""
-
     def setUp(self) -> None:
         self.group = inventory()
         self.operator = self.group.log_in_operator()
@@ -48,7 +46,6 @@ class TokenTests(SynchronousTestCase):
         return answer.code
 
     def test_rights(self) -> None:
-        """A token is good for what it has the right for, and for nothing else."""
         self.create("prices", "catalogue")
         self.create("parcels", "orders")
 
@@ -59,7 +56,7 @@ class TokenTests(SynchronousTestCase):
         self.assertEqual(self.code(self.group.do(another)), "forbidden")
 
     def test_keys_of_its_own(self) -> None:
-        """Two programs may use the same key, and neither gets the other's answer."""
+        """Two API clients that use the same key get their own responses."""
         self.create("a", "catalogue")
         self.create("b", "catalogue")
         self.put("hash-a", "k")
@@ -70,7 +67,7 @@ class TokenTests(SynchronousTestCase):
         self.assertIsNotNone(self.group.read(lambda tables: shop.find(tables, "E")))
 
     def test_end(self) -> None:
-        """It ends after its days, or when it is removed; then its name is free."""
+        """An expired or removed token is invalid, and its name can be reused."""
         self.create("a", "orders")
         self.create("b", "orders")
         self.assertEqual(self.code(self.create("a", "orders", token="new")), "conflict")
@@ -86,13 +83,13 @@ class TokenTests(SynchronousTestCase):
         self.assertEqual(self.code(self.group.do(gone)), "not_found")
 
     def test_made_again(self) -> None:
-        """The same token again is the one that there is: an answer was lost."""
+        """Repeating the command, as after a lost response, returns the same result."""
         first = self.create("a", "orders")
 
         self.assertEqual(self.create("a", "orders"), first)
 
     def test_bound(self) -> None:
-        """There is a bound, and those that have ended do not count."""
+        """The number of tokens is limited, but expired ones do not count."""
         for number in range(TOKENS_MAX):
             self.create(f"t{number}", "orders")
         self.assertEqual(self.code(self.create("more", "orders")), "too_large")
@@ -107,7 +104,7 @@ class TokenTests(SynchronousTestCase):
 
 
 class StaffTests(SynchronousTestCase):
-    """Shoppers with rights."""
+    """Customer accounts with staff rights."""
 
     def setUp(self) -> None:
         self.group = inventory()
@@ -120,7 +117,7 @@ class StaffTests(SynchronousTestCase):
         return self.group.read(lambda t: staff_rules.rights_of(t, user, created_at))
 
     def test_rights(self) -> None:
-        """They are one account's, and no later one's of its name."""
+        """Rights belong to one account, not to a later account with the same name."""
         self.put("ann", "orders")
         members = self.put("ann", "orders", "customers")
 
@@ -131,7 +128,7 @@ class StaffTests(SynchronousTestCase):
         self.assertEqual(self.rights("ann", 7), ())
 
     def test_bound(self) -> None:
-        """There is an end to how many; whoever is staff can still get other rights."""
+        """The number of staff is limited, but existing members can still be changed."""
         for number in range(STAFF_MAX):
             self.put(f"u{number}", "orders")
 
@@ -139,7 +136,7 @@ class StaffTests(SynchronousTestCase):
         self.assertIsInstance(self.put("u0", "payments"), Staff)
 
     def test_the_operators_account(self) -> None:
-        """A new password ends the operator's other sessions; so does an end to all."""
+        """A new password ends the other sessions, and ``EndSessions`` ends all."""
         self.group.do(OpenSession("operator", "hash-of-operator", "another"))
         change = SetPassword(
             "operator", "new", was="hash-of-operator", session=self.operator

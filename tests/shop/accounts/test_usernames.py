@@ -1,5 +1,5 @@
-# ruff: noqa: RUF001 (letters that look alike are what this is about)
-"""What a username may be, and which ones look alike."""
+# ruff: noqa: RUF001 (these tests use confusable letters)
+"""Tests for valid, equivalent and confusable usernames."""
 
 from __future__ import annotations
 
@@ -22,10 +22,8 @@ NAMES = st.text(max_size=70) | st.text(LETTERS, min_size=1, max_size=9)
 
 
 class UsernameTests(SynchronousTestCase):
-    """One way to write a name, whatever was typed."""
-
     def test_same_names(self) -> None:
-        """Width, case, ligatures, signs and other scripts' digits fold together."""
+        """Width, case, ligatures, symbols and other scripts' digits are normalised."""
         for text, folded in [
             ("Ann", "ann"), ("\uff21\uff2e\uff2e", "ann"), ("\u017fam", "sam"),
             ("ﬁn", "fin"), ("K", "k"), ("Straße", "strasse"), ("a.b_c-9", "a.b_c-9"),
@@ -36,7 +34,7 @@ class UsernameTests(SynchronousTestCase):
             self.assertEqual(canonical_username(text), folded)
 
     def test_people_have_names(self) -> None:
-        """Names of many scripts are names as they are, and so are addresses."""
+        """Names in many scripts, and e-mail addresses, are accepted unchanged."""
         for name in [
             "имя", "山田太郎", "やまだ-タロー", "佐々木", "김철수", "नरेंद्र", "สมชาย",
             "محمد", "דוד", "իմ.անուն", "ışık", "имя@example.com",
@@ -44,7 +42,7 @@ class UsernameTests(SynchronousTestCase):
             self.assertEqual(canonical_username(name), name)
 
     def test_what_is_no_username(self) -> None:
-        """Two scripts in one word, what nobody sees, guests' names, spaces, lengths."""
+        """This covers mixed scripts, invisible letters, guest names and lengths."""
         for text in [
             "", "a b", "\u0430nn", "a\n", "a" * 65, "ß" * 33, "\ufdfa", "a/b", "~abc",
             "a\u200db", "\u3164", "\u115f", "x\u0301", "a\u00adb", "\u17b5", "☃", "a,b",
@@ -55,7 +53,7 @@ class UsernameTests(SynchronousTestCase):
     @given(NAMES)
     @example("\u0345")
     def test_folding_is_final(self, text: str) -> None:
-        """A name that was folded is its own folding; so is what it looks like."""
+        """Normalising a name, or taking its skeleton, a second time changes nothing."""
         try:
             folded = canonical_username(text)
         except ValueError:
@@ -68,8 +66,7 @@ class UsernameTests(SynchronousTestCase):
 
     @given(NAMES)
     def test_the_same_in_all_pythons(self, text: str) -> None:
-        """Nothing in a name is newer than what all releases of Python know: processes
-        with others would fold it otherwise."""
+        """Names use only Unicode 3.2, which every Python version normalises alike."""
         try:
             folded = canonical_username(text)
         except ValueError:
@@ -79,15 +76,14 @@ class UsernameTests(SynchronousTestCase):
         self.assertEqual(old.normalize("NFKC", folded), folded)
 
     def test_look_alikes(self) -> None:
-        """Names of other scripts that look the same have one skeleton; an accent is
-        seen."""
+        """Confusable names share a skeleton, but an accent makes a difference."""
         for name, other in [("сора", "copa"), ("οσο", "ooo"), ("оё", "oë")]:
             self.assertEqual(skeleton(name), skeleton(other))
             self.assertEqual(home_name(name), home_name(other))
         self.assertNotEqual(skeleton("zoë"), skeleton("zoe"))
 
     def test_directory_has_no_addresses(self) -> None:
-        """What an old release took has its home as before; others leave a hash."""
+        """Plain names are their own directory key, and all others are hashed."""
         self.assertEqual(home_name("ada.l"), "ada.l")
         self.assertTrue(is_plain("ada.l"))
         for name in ("ada@example.com", "zoë"):

@@ -1,4 +1,4 @@
-"""A catalogue that comes in parts counts as a whole, once, or not at all."""
+"""An import that is staged in parts is applied atomically and at most once."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ ITEMS = st.builds(
 
 
 class ImportingTests(SynchronousTestCase):
-    """A fresh inventory, which holds A, B and C."""
+    """Each test starts with a new inventory, which holds A, B and C."""
 
     def setUp(self) -> None:
         self.group = inventory_group()
@@ -58,7 +58,7 @@ class ImportingTests(SynchronousTestCase):
     @given(st.lists(ITEMS, min_size=1, max_size=5, unique_by=lambda each: each.item))
     @examples(60)
     def test_like_one_by_one(self, items: list[StagedItem]) -> None:
-        """It comes to what the same items come to one after the other, and says so."""
+        """An import has the same result as putting its items one by one."""
         self.setUp()
         before = {each.id: each for each in self.described()}
         checked = self.bring(items[:2], items[2:], check=True) if items[2:] else None
@@ -88,7 +88,7 @@ class ImportingTests(SynchronousTestCase):
             self.assertEqual(checked.added, done.added)
 
     def test_once(self) -> None:
-        """Whoever asks again is told what came of it: what was sold stays sold."""
+        """A repeated import returns its first result, and does not undo later sales."""
         done = self.bring([StagedItem("A", stock=5)])
         self.group.do(Take("s1", 1, (TakeLine("A", 3),), None, 0))
         again = self.group.do(ImportItems(None, None, "b", 1))
@@ -97,7 +97,7 @@ class ImportingTests(SynchronousTestCase):
         self.assertEqual(self.described()[0].stock, 2)
 
     def test_not_at_all(self) -> None:
-        """What is wrong with one item keeps all others out."""
+        """One invalid item, or a missing part, prevents the whole import."""
         good = StagedItem("A", price=1)
         before = self.described()
         for code, parts in (
@@ -114,7 +114,7 @@ class ImportingTests(SynchronousTestCase):
         self.assertEqual(self.described(), before)
 
     def test_too_many(self) -> None:
-        """Room is counted against what the shop holds, before anything is changed."""
+        """The item limit is checked before anything is changed."""
         new = [StagedItem(f"i{n}", "x", 1, 1) for n in range(CATALOGUE_ITEMS_MAX - 2)]
         parts = [
             new[n : n + STAGED_ITEMS_MAX] for n in range(0, len(new), STAGED_ITEMS_MAX)
@@ -128,7 +128,7 @@ class ImportingTests(SynchronousTestCase):
         self.assertEqual((replaced.added, replaced.removed), (len(new), 3))
 
     def test_in_any_order(self) -> None:
-        """What fits in the end comes in, though on its way there is too much."""
+        """Only the final size counts, even if the catalogue is too large part-way."""
         picture = "https://" + "x" * 490
         ids = [f"i{n:05}" for n in range(CATALOGUE_ITEMS_MAX)]
         there = 0
@@ -146,7 +146,7 @@ class ImportingTests(SynchronousTestCase):
         self.assertEqual(done.changed, 11)
 
     def test_before_an_upgrade(self) -> None:
-        """Until a group speaks version 5 it refuses items as older replicas do."""
+        """Before format version 5, the rejection is the same as an older replica's."""
         self.group = Group("inventory", version=versions.HANDLED)
         for n in range(CATALOGUE_ITEMS_MAX - 3):
             put = PutItem(None, None, f"i{n}", f"{n:095}", 1, 1)
@@ -156,7 +156,7 @@ class ImportingTests(SynchronousTestCase):
         self.assertEqual(refused.message, "The catalogue holds at most 4000 items.")
 
     def test_behind_a_restore(self) -> None:
-        """Whoever knows the inventory of a lost time gets all of it."""
+        """A revision that was lost in a restore gets the full catalogue."""
         self.group.index += ENTRIES_LOST_MAX
         self.group.do(PutItem(None, None, "A", "Apple", 1, 1))
 

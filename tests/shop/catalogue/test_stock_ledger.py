@@ -1,4 +1,4 @@
-"""Whether stock is conserved."""
+"""Tests for the check that stock is conserved."""
 
 from __future__ import annotations
 
@@ -21,8 +21,6 @@ from tests.shop.feeding import inventory
 
 
 class BooksTests(SynchronousTestCase):
-    """Every item's books."""
-
     def setUp(self) -> None:
         self.group = inventory()
         self.orders = 0
@@ -41,15 +39,14 @@ class BooksTests(SynchronousTestCase):
         return self.look().balance
 
     def change(self, sql: str) -> None:
-        """Do what no command could do."""
+        """Corrupt the tables with SQL, in a way that no command could."""
         self.group.replica.cursor.execute(sql)
 
     def test_new(self) -> None:
-        """A new inventory's stock is conserved."""
         self.assertEqual(self.balance(), stock_ledger.Balance(True, 3, 1))
 
     def test_any_history(self) -> None:
-        """Whatever is sold and changed, stock is conserved, and books go on."""
+        """Random commands conserve stock, by both incremental and full checks."""
         random = Random(7)
         kept = stock_ledger.Books()
         commands: list[Any] = [
@@ -71,7 +68,7 @@ class BooksTests(SynchronousTestCase):
         self.assertTrue(kept.sold)
 
     def test_wrong_until_mended(self) -> None:
-        """What is wrong stays so while others change, until it is made right."""
+        """An inconsistent item stays flagged until it is corrected."""
         self.take(("A", 2))
         self.change("UPDATE items SET stock = stock - 1 WHERE item = 'A'")
         kept = self.look()
@@ -87,7 +84,7 @@ class BooksTests(SynchronousTestCase):
         self.assertTrue(self.look(kept).balance.conserved)
 
     def test_lost_and_found(self) -> None:
-        """Stock that goes or comes without a reason shows, and so does a lost sale."""
+        """Unexplained changes of stock, and lost sales, are detected."""
         for damage in (
             "UPDATE items SET stock = stock - 1 WHERE item = 'A'",
             "UPDATE items SET stock = stock + 1 WHERE item = 'B'",
@@ -103,7 +100,7 @@ class BooksTests(SynchronousTestCase):
             self.assertFalse(self.balance().conserved, damage)
 
     def test_sold_and_still_there(self) -> None:
-        """A sale that leaves the stock as it was is found, also by kept books."""
+        """A sale that does not reduce the stock is detected, even incrementally."""
         kept = self.look()
         revision = kept.revision
         self.take(("A", 2))
@@ -112,7 +109,7 @@ class BooksTests(SynchronousTestCase):
         self.assertEqual(self.look(kept).wrong, {"A"})
 
     def test_removed_items_count(self) -> None:
-        """An item that is no more has had its sales all the same."""
+        """The sales of a removed item are still accounted for."""
         self.take(("A", 2))
         self.group.do(RemoveItem(None, None, "A"))
 

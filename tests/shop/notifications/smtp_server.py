@@ -29,16 +29,16 @@ class Received(NamedTuple):
 
 
 class SmtpServer:
-    """Accepts every mail unless it is told otherwise.
+    """Accepts every mail, unless the test scripts another reply.
 
     :ivar replies: by step (``MAIL``, ``RCPT`` or ``DATA``) and address, the reply that
         replaces the positive one. ``hang up`` closes the connection.
     :ivar reached: the steps that clients have reached, each with the address.
-    :ivar proceed: while this is cleared, the server does not answer ``stalls_at``.
+    :ivar proceed: while this is cleared, the server does not reply at ``stalls_at``.
     """
 
     def __init__(self, implicit_tls: Any = None, **options: Any) -> None:
-        """:param options: of :class:`aiosmtpd.smtp.SMTP`."""
+        """:param options: passed to :class:`aiosmtpd.smtp.SMTP`."""
         self.replies: dict[tuple[str, str], str] = {}
         self.reached: list[tuple[str, str]] = []
         self.received: list[Received] = []

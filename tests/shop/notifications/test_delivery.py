@@ -1,4 +1,4 @@
-"""Receivers that are slow, away, refuse or hang, while leaders change."""
+"""Delivery to subscribers that fail or hang, and across changes of leader."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from tests.shop.memory import quiet
 
 
 class Books:
-    """A receiver that does what the test says.
+    """A subscriber whose behaviour the test controls.
 
-    :ivar taken: the cursors of what it has taken.
-    :ivar refuses: why it takes nothing, or None.
-    :ivar hangs: whether it answers never.
-    :ivar breaks: what it raises in any case, as if it were wrong itself.
+    :ivar accepted: the cursors of the events that it has accepted.
+    :ivar rejection: the reason with which it rejects every event, or None.
+    :ivar hangs: whether it never responds.
+    :ivar error: an exception that it always raises, even when it is cancelled.
     """
 
     name = "webhook:books"
@@ -54,7 +54,7 @@ class Books:
 
 
 class DeliveryTests(SynchronousTestCase):
-    """Each event reaches its receiver, in order; the shop does not wait for it."""
+    """Each event reaches its subscriber in order, and the shop never waits for it."""
 
     def setUp(self) -> None:
         self.market = Market()
@@ -66,7 +66,7 @@ class DeliveryTests(SynchronousTestCase):
         self.market.run(1)
 
     def begin(self) -> Delivery:
-        """Have a leader deliver."""
+        """Start a delivery, as a newly elected leader does."""
         market = self.market
         store = market.groups["it"].members["it0"]
         shards = {name: market.clients[name] for name in ("s1", "s2")}
@@ -102,7 +102,6 @@ class DeliveryTests(SynchronousTestCase):
         return answer["receivers"][0]
 
     def test_in_order(self) -> None:
-        """A receiver gets every event since it was named, as the feed has it."""
         self.order(5)
         self.market.run(1)
 
@@ -111,7 +110,6 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.state()["waiting"], 0)
 
     def test_new_receiver(self) -> None:
-        """One that is named later does not get what was before."""
         self.order(3)
         self.market.run(1)
         self.books = Books()
@@ -124,7 +122,7 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.books.taken, self.expected()[3:])
 
     def test_away(self) -> None:
-        """What refuses or hangs gets all later, and delays no order meanwhile."""
+        """A failing subscriber gets every event later, and delays no order."""
         for trouble in ("refuses", "hangs"):
             setattr(self.books, trouble, "it answers with status 500")
             began = self.market.clock.seconds()
@@ -152,7 +150,7 @@ class DeliveryTests(SynchronousTestCase):
         )
 
     def test_given_up(self) -> None:
-        """After three days it is tried no more until it is resumed; nothing is lost."""
+        """A subscriber is suspended after three days, and can be resumed intact."""
         self.books.refuses = "gone"
         self.order(2)
         self.market.run(1)
@@ -171,7 +169,7 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.books.taken, self.expected())
 
     def test_gone(self) -> None:
-        """A receiver that is gone is paused at once, and keeps its events."""
+        """A subscriber that reports 410 is suspended at once, and keeps its events."""
         self.books.breaks = ReceiverGone("it answers with status 410")
         self.order(2)
         self.market.run(30)
@@ -186,7 +184,7 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.books.taken, self.expected())
 
     def test_retry_after(self) -> None:
-        """The next attempt waits as long as the receiver asks, but at most a day."""
+        """The next attempt waits as long as the subscriber asks, but at most a day."""
         for asked, waited in ((1000, 1000), (float("inf"), RETRY_AFTER_SECONDS_MAX)):
             self.books.breaks = Undelivered("busy", retry_after=asked)
             self.order()
@@ -198,7 +196,6 @@ class DeliveryTests(SynchronousTestCase):
             self.assertEqual(self.books.taken, self.expected())
 
     def test_leaders_change(self) -> None:
-        """The next leader goes on where the last one was."""
         for hangs in (False, True):
             self.books.hangs = hangs
             self.order(2)
@@ -212,8 +209,11 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.books.taken, self.expected())
 
     def test_given_up_while_it_connects(self) -> None:
-        """A leader that is deposed sends nothing more, whatever its transport makes of
-        that; nor does a receiver that breaks stop the shop."""
+        """A stopped delivery sends nothing more, whatever error its transport raises.
+
+        The same error during a running delivery is only recorded, and does not stop the
+        shop.
+        """
         self.books.breaks = ConnectionAbortedError("given up")
         self.books.hangs = True
         self.order()
@@ -233,7 +233,6 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.books.taken, self.expected())
 
     def test_inventory_away(self) -> None:
-        """An inventory that does not answer for a while costs no event."""
         member = self.market.groups["it"].members["it0"]
         self.order()
         member.reads_refused = Refused("unavailable", "no majority")
@@ -246,14 +245,14 @@ class DeliveryTests(SynchronousTestCase):
 
 
 class FirstOrdersTests(SynchronousTestCase):
-    """A configured receiver gets the orders that come before its delivery begins."""
+    """A configured subscriber gets the orders placed before its delivery starts."""
 
     def waiting(self, market: Market) -> dict[str, int]:
         receivers = market.ask("list_receivers", market.operator)["receivers"]
         return {each["name"]: each["waiting"] for each in receivers}
 
     def test_registered_before_the_shop_opens(self) -> None:
-        """The log registers a receiver before it gives the inventory its id."""
+        """The log registers a subscriber before it gives the inventory its id."""
         market = Market(receivers=("webhook:books",))
         self.addCleanup(market.stop)
 
@@ -262,8 +261,7 @@ class FirstOrdersTests(SynchronousTestCase):
         self.assertEqual(self.waiting(market), {"webhook:books": 0})
 
     def test_registered_before_the_first_event(self) -> None:
-        """A leader that could not register a receiver when it was elected does so
-        before it places an event."""
+        """A missing subscriber is registered before the first event is added."""
         market = Market(receivers=("webhook:books",))
         self.addCleanup(market.stop)
         inventory = market.groups["it"]

@@ -1,4 +1,4 @@
-"""What mails say."""
+"""Tests for the contents of order mails."""
 
 from __future__ import annotations
 
@@ -31,20 +31,18 @@ UNPAID = msgspec.structs.replace(ORDER, status="unpaid", pay_by=1_700_003_600)
 
 
 def changed(what: str, status: str = "placed", note: str | None = None) -> Order:
-    """Return the order with a change."""
+    """Return the sample order with one change."""
     change = Change(1_700_000_100, "operator", what, note)
     return msgspec.structs.replace(ORDER, status=status, changes=(change,))
 
 
 class MessageTests(SynchronousTestCase):
-    """What people read."""
-
     def text(self, order: Order) -> str | None:
         message = to_shopper(SHOP, order)
         return None if message is None else message.text
 
     def test_placed(self) -> None:
-        """The customer reads what they ordered, for how much, and where to see it."""
+        """The confirmation lists the items and the total, and links to the order."""
         self.assertEqual(
             self.text(ORDER),
             "Thank you for your order.\n\n"
@@ -59,7 +57,7 @@ class MessageTests(SynchronousTestCase):
         )
 
     def test_when(self) -> None:
-        """Customers hear of what concerns them, the owner of each order that comes."""
+        """Customers are mailed about major changes, and the owner about new orders."""
         events = {
             "placed": ORDER,
             "paid": changed("paid"),
@@ -86,7 +84,7 @@ class MessageTests(SynchronousTestCase):
         self.assertIn("out of season", self.text(events["cancelled"]) or "")
 
     def test_to_be_paid(self) -> None:
-        """Who has to pay by other means than on the page reads how, and until when."""
+        """A shop with payment instructions mails them, with the deadline."""
         shop = replace(SHOP, payment_text="IBAN CH93 0076")
         message = to_shopper(shop, UNPAID)
 
@@ -97,7 +95,7 @@ class MessageTests(SynchronousTestCase):
         )
 
     def test_cancelled(self) -> None:
-        """Who hears that an order is cancelled hears why, and of their money."""
+        """A cancellation mail gives the reason and the refund."""
         paid = Paid("r1", 1_890, "due")
         late = msgspec.structs.replace(changed("paid", "cancelled"), payment=paid)
         back = msgspec.structs.replace(
@@ -114,11 +112,10 @@ class MessageTests(SynchronousTestCase):
         self.assertIn("has come back", message.subject)
 
     def test_without_an_address(self) -> None:
-        """Who has given no address is written nothing."""
         self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))
 
     def test_typed_text(self) -> None:
-        """What people type turns nothing around it."""
+        """User input cannot reorder the text around it."""
         owner = to_owner(SHOP, "owner@example.org", ORDER)
         assert owner is not None
         self.assertIn("\u2068Ann\u202eevil\u2069\n", owner.text)
@@ -126,7 +123,6 @@ class MessageTests(SynchronousTestCase):
         self.assertEqual(shown("\u05e9\nx"), "\u2068\u05e9\u2069\n\u2068x\u2069")
 
     def test_amounts(self) -> None:
-        """Amounts are written in whole and hundredths."""
         self.assertEqual(
             [written(each, 2) for each in (5, 100, 12_345)], ["0.05", "1.00", "123.45"]
         )

@@ -1,4 +1,4 @@
-"""Which e-mail addresses are accepted, and how they are encoded."""
+"""Tests for validating and encoding e-mail addresses."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def test_valid(address: str) -> None:
 
 @pytest.mark.parametrize("address", INVALID)
 def test_invalid(address: str) -> None:
-    """Each call that takes an address refuses an invalid one, and names the field."""
+    """Each call that takes an address rejects an invalid one, and names the field."""
     with pytest.raises(Refused, match=r"contact\.email must be an e-mail address"):
         decoded("checkout", contact={"email": address})
     with pytest.raises(Refused, match="email must be an e-mail address"):
@@ -69,7 +69,6 @@ def test_invalid(address: str) -> None:
 
 
 def test_removed() -> None:
-    """An account's address can still be removed."""
     assert decoded("change_account", email="").email == ""
 
 

@@ -1,4 +1,4 @@
-"""Single mails are deferred, retried and given up while the others go out."""
+"""Single mails are deferred, retried or abandoned while the others go out."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ UNKNOWN = MailRejected("unknown", permanent=True)
 
 
 class ScriptedMailer:
-    """Accepts every message, except as ``outcomes`` says for its address.
+    """Accepts every message, unless ``outcomes`` has an entry for its address.
 
     An outcome is an error, or a Deferred that the attempt waits for.
     """
@@ -58,7 +58,7 @@ class ScriptedMailer:
 
 
 class MailQueueTests(SynchronousTestCase):
-    """The mail to customers, with the real inventory and shards in memory."""
+    """Mail to customers, with the real inventory and shards in memory."""
 
     def setUp(self) -> None:
         self.market = Market()
@@ -141,7 +141,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual(self.state("deferred", "failing_since"), (0, None))
 
     def test_new_leader(self) -> None:
-        """The next leader sends a deferred mail, and one that was cut off."""
+        """The next leader sends both a deferred mail and an interrupted one."""
         self.mailer.outcomes = {ANN: GREYLISTED, BOB: Deferred()}
         self.order(ANN)
         self.order(BOB)
@@ -193,7 +193,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual(self.state("deferred", "failed"), (0, 1))
 
     def test_retried_by_staff(self) -> None:
-        """Staff can have the mails of one order tried again, or all of them."""
+        """Staff can retry the mails of one order, or of all orders."""
         self.mailer.outcomes = {ANN: UNKNOWN, BOB: GREYLISTED}
         first = self.order(ANN)
         self.order(BOB)
@@ -207,7 +207,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual((self.sent(), self.undelivered()), ([ANN, BOB], []))
 
     def test_unwritable(self) -> None:
-        """A mail whose writing raises has failed, and the next one is sent."""
+        """A mail that cannot be composed fails, and the next one is sent."""
         self.unwritable = ANN
         self.order(ANN)
         self.order(BOB)
@@ -285,7 +285,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual((self.sent(), self.undelivered()), ([], []))
 
     def test_answer_lost(self) -> None:
-        """A record whose proposal times out does not make a second attempt."""
+        """A timeout while recording a mail's outcome does not send it again."""
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)
         self.mailer.outcomes.clear()
@@ -295,7 +295,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual((self.sent(), self.undelivered()), ([ANN], []))
 
     def test_receiver_removed(self) -> None:
-        """The mails of a receiver that is no longer configured are forgotten."""
+        """The mails of a subscriber that is no longer configured are forgotten."""
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)
         self.market.groups["it"].members["it0"].propose(KeepReceivers(()))
@@ -317,7 +317,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual(self.state("waiting", "deferred"), (0, 1))
 
     def test_an_upgrade_that_takes_long(self) -> None:
-        """One full mailbox does not stop everybody's mail meanwhile."""
+        """During a long upgrade, one full mailbox does not block all other mail."""
         self.market.groups["it"].version = versions.V7 - 1
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)

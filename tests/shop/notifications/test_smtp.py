@@ -73,7 +73,7 @@ def connections() -> list[Connection]:
 
 
 class SmtpTestCase(TestCase):
-    """Runs a server, and a mailer whose timeouts follow a clock of the test's."""
+    """Runs a server, and a mailer whose timeouts follow a fake clock."""
 
     timeout = 30
 
@@ -116,7 +116,7 @@ class SmtpTestCase(TestCase):
 
 
 class MessageTests(SmtpTestCase):
-    """What arrives, and for which addresses."""
+    """The encoding of messages and addresses."""
 
     async def test_sent(self) -> None:
         """A message arrives as it was written; its subject cannot add a header."""
@@ -132,7 +132,7 @@ class MessageTests(SmtpTestCase):
         self.assertTrue(self.server.received[0].content.isascii())
 
     async def test_domains(self) -> None:
-        """Domains are encoded by IDNA 2008. Odd ones that were stored still work."""
+        """Domains are encoded by IDNA 2008, and unusual stored ones still work."""
         for address in ("a@straße.example", "a@localhost", "a@my_host", "a@☃.example"):
             await self.send(address)
 
@@ -175,7 +175,7 @@ class MessageTests(SmtpTestCase):
         self.assertIn("To: jörg@example.org\r\n".encode(), mail.content)
 
     async def test_given_up(self) -> None:
-        """The owner reads which receiver is tried no more, and why."""
+        """The owner's alert names the suspended subscriber and the reason."""
         mail = replace(self.settings, owner="me@shop")
         configuration: Any = SimpleNamespace(mail=mail, shop=Shop())
         seams = memory_seams(self.clock, counting_bytes())
@@ -189,7 +189,7 @@ class MessageTests(SmtpTestCase):
 
 
 class ReplyTests(SmtpTestCase):
-    """Which failures concern one mail, and which of those are permanent."""
+    """Failures are classified as affecting one mail or all, and as permanent or not."""
 
     async def test_replies(self) -> None:
         """Replies to RCPT and to the message reject one mail, and name no address."""
@@ -200,7 +200,7 @@ class ReplyTests(SmtpTestCase):
                 self.assertEqual(rejected.permanent, reply in PERMANENT, reply)
 
     async def test_sender_rejected(self) -> None:
-        """A reply to MAIL concerns all mails."""
+        """A negative reply to MAIL affects all mails."""
         self.server.replies["MAIL", SENDER] = "553 5.7.1 Not your address"
         self.assertEqual(
             await self.outage(),
@@ -208,7 +208,7 @@ class ReplyTests(SmtpTestCase):
         )
 
     async def test_server_away(self) -> None:
-        """A refused connection concerns all mails."""
+        """A refused connection affects all mails."""
         self.assertIn("refused", await self.outage(port=1))
 
     async def stalled(self, step: str) -> Deferred[None]:
@@ -306,7 +306,7 @@ class SecurityTests(SmtpTestCase):
         self.assertEqual([mail.over_tls for mail in self.server.received], [True])
 
     async def test_authentication(self) -> None:
-        """PLAIN and LOGIN work after STARTTLS; a wrong password holds all mail."""
+        """PLAIN and LOGIN work after STARTTLS, and a wrong password blocks all mail."""
 
         def check(*arguments: Any) -> AuthResult:
             right = tuple(arguments[-1]) == (b"shop", "sécret".encode())
@@ -336,7 +336,7 @@ class SecurityTests(SmtpTestCase):
 
 
 class Playback(Protocol):
-    """A server that sends all its replies at once, whatever the client says."""
+    """A server that sends all its replies at once, ignoring the client."""
 
     transport: Any
 
@@ -358,7 +358,7 @@ class OddServerTests(SmtpTestCase):
         return int(port.getHost().port)
 
     async def test_bad_greetings(self) -> None:
-        """A server that does not greet properly holds all mail, with the reason."""
+        """A bad greeting blocks all mail, and the error gives the reason."""
         for greeting, why in {
             b"421 Too busy\r\n": "answers the connection with 421 Too busy",
             b"554 No service \xff\r\n": "answers the connection with 554 No service",
@@ -378,11 +378,10 @@ class OddServerTests(SmtpTestCase):
 
 
 class ResetLinkTests(SmtpTestCase):
-    """Links to new passwords are retried by the same rules as other mail."""
+    """Password reset mails are retried by the same rules as other mail."""
 
     async def test_deferred_and_failed(self) -> None:
-        """A curable rejection is retried and a permanent one is logged; neither holds
-        up another link."""
+        """A curable rejection is retried, and a permanent one is only logged."""
         events: list[Any] = []
         seams = memory_seams(self.clock, counting_bytes())
         observer: Any = events.append

@@ -1,4 +1,4 @@
-"""Webhooks over HTTP, with a server at the other end."""
+"""Tests for webhooks, against a real HTTP server."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ EVENT = Event("feed-7", msgspec.Raw(b'{"id":"s1-3","status":"placed"}'))
 
 
 class Server(Resource):
-    """Answers with a status, or never."""
+    """Responds with the configured status, or never if that is None."""
 
     isLeaf = True  # noqa: N815 (Twisted's name)
 
@@ -56,8 +56,6 @@ class Server(Resource):
 
 
 class WebhookTests(TestCase):
-    """What a receiver gets, and what counts as taken."""
-
     def setUp(self) -> None:
         self.server = Server()
         port = reactor.listenTCP(0, Site(self.server), interface="127.0.0.1")
@@ -76,7 +74,7 @@ class WebhookTests(TestCase):
         raise AssertionError("it was taken")
 
     async def test_signed(self) -> None:
-        """The event comes as it is in the feed, signed as Standard Webhooks has it."""
+        """The body is the feed's event, signed according to Standard Webhooks."""
         await self.receiver.send(EVENT)
 
         [(headers, body)] = self.server.got
@@ -92,7 +90,7 @@ class WebhookTests(TestCase):
         self.assertEqual(headers["content-type"], "application/json")
 
     async def test_other_answers(self) -> None:
-        """Only 2xx is taken; a redirect is not followed."""
+        """Only 2xx acknowledges an event, and redirects are not followed."""
         for status in (500, 404, 302):
             self.server.status = status
             said = await self.refused(self.receiver)
@@ -100,7 +98,7 @@ class WebhookTests(TestCase):
         self.assertEqual(len(self.server.got), 3)
 
     async def test_gone(self) -> None:
-        """410 is reported as a receiver that wants no more events."""
+        """410 is reported as a subscriber that wants no more events."""
         self.server.status = 410
         with self.assertRaises(ReceiverGone):
             await self.receiver.send(EVENT)
@@ -145,13 +143,12 @@ class WebhookTests(TestCase):
             self.assertNotIn("hunter2", repr(Webhook("books", url, SECRET)))
 
     async def test_nobody_there(self) -> None:
-        """A server that is away is told of in one line."""
         said = await self.refused(self.at("http://127.0.0.1:1/"))
         self.assertIn("refused", said)
         self.assertNotIn("\n", said)
 
     async def test_given_up(self) -> None:
-        """Who does not wait any longer ends the request, however Twisted wraps it."""
+        """Cancelling raises CancelledError, however Twisted wraps it."""
         self.server.status = None
         sending = Deferred.fromCoroutine(self.receiver.send(EVENT))
         await self.server.asked

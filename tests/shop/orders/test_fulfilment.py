@@ -1,4 +1,4 @@
-"""What becomes of orders: who decides what when two things race."""
+"""Shipping, cancellation and payment of orders, and the races between them."""
 
 from __future__ import annotations
 
@@ -74,10 +74,10 @@ class Fulfilment(OrderCase):
 
 
 class DeliveryTests(Fulfilment):
-    """An order on its way."""
+    """Marking an order as packed or shipped."""
 
     def test_on_its_way(self) -> None:
-        """Each mark is a change that says who, when and what; the rest stays."""
+        """Each mark records who made it and when, and leaves the lines unchanged."""
         before = self.now(self.placed)
 
         self.mark(self.placed, "packed", note="two boxes")
@@ -93,14 +93,13 @@ class DeliveryTests(Fulfilment):
         self.assertEqual((order.lines, order.total), (before.lines, before.total))
 
     def test_nothing_new(self) -> None:
-        """What an order is already is no change."""
         self.mark(self.placed, "packed")
 
         self.assertEqual(self.mark(self.placed, "packed"), self.now(self.placed))
         self.assertEqual(len(self.now(self.placed).changes or ()), 1)
 
     def test_repeated(self) -> None:
-        """A mark that is repeated with its key does not undo what has come since."""
+        """Retrying a mark with its idempotency key does not undo later marks."""
         self.mark(self.placed, "packed", key="k")
         self.mark(self.placed, "shipped")
 
@@ -111,7 +110,6 @@ class DeliveryTests(Fulfilment):
         self.assertEqual(self.code(self.mark(self.placed, "open", key="k")), "conflict")
 
     def test_not_to_be_sent(self) -> None:
-        """What is not paid, or cancelled, is not packed."""
         self.cancel(self.placed)
 
         self.assertEqual(self.code(self.mark(self.placed, "packed")), "conflict")
@@ -120,7 +118,7 @@ class DeliveryTests(Fulfilment):
         self.assertEqual(self.code(self.mark(pending, "packed")), "unavailable")
 
     def test_bound(self) -> None:
-        """Changes have a bound, which leaves room for a cancellation."""
+        """The number of changes is limited, but a cancellation is always possible."""
         for number in range(ORDER_CHANGES_MAX):
             self.mark(self.placed, "open", note=str(number))
 
@@ -129,10 +127,10 @@ class DeliveryTests(Fulfilment):
 
 
 class CancellationTests(Fulfilment):
-    """An order that is cancelled, and its stock."""
+    """Cancelling an order, and restocking its items."""
 
     def test_until_its_stock_is_back(self) -> None:
-        """However often it is cancelled, stock is to go back until it has, and once."""
+        """Repeated cancellations share a single restock."""
         for _ in "ab":
             answer = self.cancel(self.placed, reason="broken")
             self.assertEqual(answer, ReturnBegun(self.placed.order, self.placed.index))
@@ -147,7 +145,7 @@ class CancellationTests(Fulfilment):
         self.assertEqual(len(self.now(self.placed).changes or ()), 1)
 
     def test_not_fit_to_be_sold(self) -> None:
-        """Stock that is not to go back never does, that of an unpaid order included."""
+        """With ``restock=False``, not even an unpaid order is ever restocked."""
         for begun in (self.placed, self.unpaid):
             self.assertIsInstance(self.cancel(begun, restock=False), Order)
         self.group.time += 3_600
@@ -155,17 +153,16 @@ class CancellationTests(Fulfilment):
         self.assertEqual(self.returning(), ())
 
     def test_taken_back(self) -> None:
-        """Who cancels what was shipped takes it back."""
         self.mark(self.placed, "shipped")
         self.cancel(self.placed)
 
         self.assertEqual(self.now(self.placed).delivery, "returned")
 
     def test_by_its_user(self) -> None:
-        """A shopper cancels what is not paid yet, and nobody else's."""
+        """A customer can cancel only their own unpaid orders."""
 
         def ask(begun: CheckoutBegun, session: str) -> Answer:
-            # That the goods are not to be sold again is not for them to say.
+            # A customer's restock=False is ignored.
             return self.group.do(CancelOrder(session, None, begun.order, restock=False))
 
         other = self.group.log_in("bob")
@@ -175,15 +172,14 @@ class CancellationTests(Fulfilment):
         self.assertIsInstance(ask(self.unpaid, self.session), ReturnBegun)
 
     def test_undecided(self) -> None:
-        """An order that the inventory has not decided cannot be cancelled."""
         self.assertEqual(self.code(self.cancel(self.begin())), "unavailable")
 
 
 class PaymentTests(Fulfilment):
-    """The first entry that comes decides: paid, expired or cancelled."""
+    """Of a payment, an expiry and a cancellation, the first in the log wins."""
 
     def test_paid(self) -> None:
-        """A payment places the order for good, and always has the same answer."""
+        """A payment places the order, and a retry gets the same response."""
         first = self.pay(self.unpaid)
         self.mark(self.unpaid, "shipped")
         self.group.time += 3_600
@@ -198,7 +194,7 @@ class PaymentTests(Fulfilment):
         self.assertEqual(self.returning(), ())
 
     def test_expired(self) -> None:
-        """Nobody ends the time for a payment early; then its stock is to go back."""
+        """An unpaid order expires at its deadline and not before, and is restocked."""
         order = self.unpaid.order
         self.assertEqual(self.now(self.unpaid).pay_by, self.group.time + 60)
         self.group.time += 59
@@ -212,7 +208,7 @@ class PaymentTests(Fulfilment):
         self.assertEqual(self.now(self.unpaid).status, "cancelled")
 
     def test_too_late(self) -> None:
-        """What is paid for a cancelled order is to be paid back until that is said."""
+        """A cancelled order's payment is due for a refund until that is confirmed."""
         self.cancel(self.unpaid)
 
         late = self.pay(self.unpaid)
@@ -231,7 +227,6 @@ class PaymentTests(Fulfilment):
         self.assertEqual(self.pay(self.unpaid), late)
 
     def test_cancelled_after_it_was_paid(self) -> None:
-        """Then it is to be paid back, too."""
         self.pay(self.unpaid)
         self.assertEqual(self.due(), [])
         self.cancel(self.unpaid)
@@ -248,7 +243,7 @@ class PaymentTests(Fulfilment):
         self.assertEqual(self.code(self.group.do(refund)), "conflict")
 
     def test_refund_refused(self) -> None:
-        """What was refused is not done when the same call comes once more, and late."""
+        """A rejected refund stays rejected when it is retried with the same key."""
         refund = ConfirmRefund(None, "k", self.placed.order, by="operator")
         self.assertEqual(self.code(self.group.do(refund)), "conflict")
         self.pay(self.placed)
@@ -265,10 +260,9 @@ class PaymentTests(Fulfilment):
 
 
 class EventTests(Fulfilment):
-    """Each order placed, and each change of one, is a numbered event."""
+    """Each placed order, and each change to one, is a numbered event."""
 
     def test_as_it_was_then(self) -> None:
-        """An event shows its order as it was, whatever has become of it since."""
         seen = [self.now(self.placed), self.now(self.unpaid)]
         self.mark(self.placed, "packed")
         seen.append(self.now(self.placed))
@@ -284,12 +278,12 @@ class EventTests(Fulfilment):
             self.group.read(lambda tables, event=event: orders.then(tables, event))
             for event in events
         ]
-        # How long it had its stock is not kept.
+        # The payment deadline is not kept after the payment.
         shown[1] = seen[1]
         self.assertEqual(shown, seen)
 
     def test_replicas_agree(self) -> None:
-        """Whoever applies the log has the same tables."""
+        """Replaying the log gives the same tables."""
         self.test_as_it_was_then()
 
         self.assertEqual(self.group.replay().tables(), self.group.replica.tables())

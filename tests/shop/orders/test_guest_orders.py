@@ -1,4 +1,4 @@
-"""Guests keep sight of their orders: by a private link, and in a new account."""
+"""Guests can reach their orders by a private link, or move them to a new account."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class PrivateLinkTests(GuestCase):
 
 class AdoptionTests(GuestCase):
     def test_orders_move_to_the_new_account(self):
-        """Often enough that a randomly drawn shard would be the wrong one."""
+        """This repeats so that a randomly assigned shard would sometimes be wrong."""
         for number in range(12):
             guest, order = self.guest_order()
             session = self.register(f"eve{number}", guest, keep_orders=True)

@@ -1,4 +1,4 @@
-"""What becomes of orders against a plain model of it, in whatever order it comes."""
+"""Checks the order lifecycle against a simple model, with random commands."""
 
 from __future__ import annotations
 
@@ -46,19 +46,20 @@ from tests.shop.feeding import shard
 PAYMENT_SECONDS = 60
 ANY = st.integers(0, 1000)
 STAFF = st.sampled_from(("boss", "boss", None))
-"""Who of the staff asks; where nobody does it is the order's shopper."""
+"""The staff member who makes a call, or None for the order's customer."""
 
 SHOWN = "shown"
-"""The answer is the order as it is now."""
+"""Stands for the order in its current state, as an expected result."""
 
 
 @dataclass
 class OrderModel:
-    """One order.
+    """The model of one order.
 
-    :ivar now: as it is shown; None while it is pending.
-    :ivar held_until: 0 once its stock is to go back, None where it may not.
-    :ivar paid: the payment's reference, and the order as it was with it.
+    :ivar current: the order as the API shows it, or None while it is pending.
+    :ivar held_until: when its stock is due to be restocked: 0 for at once, and None for
+        never.
+    :ivar paid: the payment's reference, and the order just after that payment.
     """
 
     begun: CheckoutBegun
@@ -69,13 +70,13 @@ class OrderModel:
 
 @dataclass
 class Expected:
-    """What an answer has to be: an order, a refusal's code, or a return begun."""
+    """The expected result: an order, a rejection's code, or the start of a restock."""
 
     answer: Order | str | ReturnBegun = field(default=SHOWN)
 
 
 class OrderLives(RuleBasedStateMachine):
-    """One shopper's orders, a shop that is paid outside, and staff."""
+    """One customer's orders in a shop with external payments, handled by staff."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -86,14 +87,14 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule(held=st.booleans())
     def buy(self, held: bool) -> None:
-        """Have an order placed at once, or held until it is paid."""
+        """Check out an order, which is either placed at once or awaits payment."""
         self.begin()
         self.finish(len(self.orders) - 1, held)
 
     @rule()
     def begin(self) -> None:
         if self.orders and self.orders[-1].now is None:
-            return  # The cart is frozen for it.
+            return  # The pending order has frozen the cart.
         self.group.do(AddToCart(self.session, None, "A", 2))
         begun = self.group.do(BeginCheckout(self.session, None, None))
         assert isinstance(begun, CheckoutBegun)
@@ -101,7 +102,7 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule(choice=ANY, held=st.booleans())
     def finish(self, choice: int, held: bool) -> None:
-        """Hear of the inventory's decision, perhaps once more."""
+        """Apply the inventory's decision, possibly for a second time."""
         if not self.orders:
             return
         order = self.orders[choice % len(self.orders)]
@@ -171,7 +172,7 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule(choice=ANY)
     def expire(self, choice: int) -> None:
-        """A leader asks for it, whether its time is over or not."""
+        """Propose an expiry, whether or not the deadline has passed."""
 
         def expect(order: OrderModel, now: Order) -> Expected:
             ends_at = order.held_until
@@ -183,7 +184,7 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule(choice=ANY)
     def return_stock(self, choice: int) -> None:
-        """The inventory has it back; also where that is heard too late."""
+        """Report a finished restock, possibly a late or repeated one."""
 
         def expect(order: OrderModel, now: Order) -> Expected:
             if now.status == "cancelled":
@@ -205,7 +206,7 @@ class OrderLives(RuleBasedStateMachine):
                 known, then = order.paid
                 return Expected(then if known == reference else "conflict")
             paid = Paid(reference, amount, None)
-            # A placed order did not wait for it.
+            # A placed order was not waiting for payment.
             what = "settled" if now.status == "placed" else "paid"
             if now.status == "unpaid":
                 order.held_until = None
@@ -250,10 +251,10 @@ class OrderLives(RuleBasedStateMachine):
         expect: Callable[[OrderModel, Order], Expected],
         pending: str | None = "unavailable",
     ) -> None:
-        """Do something to an order.
+        """Apply a command to an order, and compare the result with the model's.
 
-        :param pending: what it is refused with while that is not decided; nothing is
-            done then where this is None.
+        :param pending: the rejection code that is expected for a pending order. If it
+            is None, pending orders are skipped.
         """
         if not self.orders:
             return
@@ -296,7 +297,7 @@ class OrderLives(RuleBasedStateMachine):
 
     @invariant()
     def reads_are_the_models(self) -> None:
-        """Orders, those whose stock is to go back, and each event as it was then."""
+        """Orders, pending restocks and past events all match the model."""
         for order in self.orders:
             found = self.group.read(
                 lambda tables, name=order.begun.order: orders.find(tables, None, name)
@@ -316,7 +317,7 @@ class OrderLives(RuleBasedStateMachine):
                 for event in events.between(tables, 0, len(self.events) + 1)
             ]
         )
-        # Until when an order can be paid is told for as long as it can.
+        # An event shows the payment deadline only while the order is still unpaid.
         assert [replace(each, pay_by=None) for each in told] == [
             replace(each, pay_by=None) for each in self.events
         ]
@@ -334,7 +335,7 @@ class OrderLives(RuleBasedStateMachine):
 
 
 def _cancelled(order: OrderModel) -> Expected:
-    """What is told of it: its stock has to go back first."""
+    """Return the expected result of a cancellation, which may need a restock first."""
     assert order.now is not None
     if order.now.status == "cancelled" and order.held_until is not None:
         return Expected(ReturnBegun(order.begun.order, order.begun.index))
@@ -342,10 +343,8 @@ def _cancelled(order: OrderModel) -> Expected:
 
 
 class OrderModelTests(SynchronousTestCase):
-    """Orders live as their model does."""
-
     def test_model(self) -> None:
-        """Of a payment, its deadline and a cancellation the first counts, for good."""
+        """The first of payment, expiry and cancellation wins permanently."""
         run_state_machine_as_test(
             OrderLives,
             settings=examples(60, stateful_step_count=40),

@@ -1,4 +1,4 @@
-"""Orders as balancers serve them: to their users, to staff, and to programs."""
+"""Order calls through a balancer, by customers, staff and API clients."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ class MarketCase(SynchronousTestCase):
 
 
 class StaffTests(MarketCase):
-    """Who runs the shop sees all orders, wherever they are."""
+    """Staff see and manage the orders of all shards."""
 
     def test_find(self) -> None:
-        """All shards' orders are one list, newest first, each once on its pages."""
+        """Paging lists every shard's orders exactly once, newest first."""
         ids = []
         for number in range(12):
             ids.append(self.market.order((self.ann, self.bob)[number % 2])["id"])
@@ -57,13 +57,13 @@ class StaffTests(MarketCase):
         )
 
     def test_find_before_an_upgrade_has_ended(self) -> None:
-        """A shard whose tables do not have yet what is searched for says so."""
+        """A search is unavailable while a shard's tables are not yet migrated."""
         self.market.groups["s2"].version = versions.FIRST
 
         self.assertEqual(self.refused("find_orders", self.operator), "unavailable")
 
     def test_cancel(self) -> None:
-        """Once the answer is there, the stock is back, and only once."""
+        """The stock is back, exactly once, by the time that a cancellation returns."""
         order = self.market.order(self.ann)["id"]
         self.assertEqual(self.market.stock(), 99)
 
@@ -79,7 +79,7 @@ class StaffTests(MarketCase):
         self.assertEqual(mine, answer)
 
     def test_shoppers(self) -> None:
-        """A shopper does nothing of staff's, and sees no other's order."""
+        """A customer cannot make staff calls, or see another customer's order."""
         order = self.market.order(self.ann)["id"]
 
         for call, args in {
@@ -101,7 +101,7 @@ class StaffTests(MarketCase):
         )
 
     def test_tokens(self) -> None:
-        """A program's token does what it has the right for, and its name is noted."""
+        """An API token can do only what its rights allow, and its name is recorded."""
         order = self.market.order(self.ann)["id"]
         made = self.market.ask(
             "create_token", self.operator, name="parcels", rights=["orders"]
@@ -121,7 +121,6 @@ class StaffTests(MarketCase):
         self.assertEqual(self.refused("find_orders", token), "unauthenticated")
 
     def test_no_such_order(self) -> None:
-        """An order that no shard has is not found, whoever asks."""
         for order in ("x", "shard-1", "0-0-0"):
             for call in ("get_order", "cancel_order"):
                 self.assertEqual(
@@ -130,7 +129,7 @@ class StaffTests(MarketCase):
 
 
 class FeedTests(MarketCase):
-    """What has become of all orders, for programs."""
+    """The order feed, as API clients read it."""
 
     def watch(self, sink: Sink, after: str | None = None) -> Any:
         args = {} if after is None else {"after": after}
@@ -138,7 +137,7 @@ class FeedTests(MarketCase):
         return watching.subscribe(sink)
 
     def test_all_in_order(self) -> None:
-        """A watcher gets each event once, those from before it came included."""
+        """A subscriber gets each event once, including earlier ones."""
         first = self.market.order(self.ann)["id"]
         sink = Sink()
         self.watch(sink)
@@ -153,7 +152,7 @@ class FeedTests(MarketCase):
         )
 
     def test_resume(self) -> None:
-        """Whoever goes on after any cursor misses nothing, and gets nothing twice."""
+        """Resuming after any cursor neither misses nor repeats an event."""
         for _ in range(4):
             self.market.order(self.ann)
             self.market.order(self.bob)
@@ -168,7 +167,7 @@ class FeedTests(MarketCase):
             self.assertEqual(sink.events, events[at:])
 
     def test_slow_watcher(self) -> None:
-        """Who reads slowly gets every event all the same: none is merged."""
+        """A slow subscriber still gets every event, without merging."""
         sink = Sink(room=1)
         subscription = self.watch(sink)
         ids = [self.market.order(self.ann)["id"] for _ in range(5)]
@@ -182,7 +181,7 @@ class FeedTests(MarketCase):
         self.assertEqual([event["order"]["id"] for event in sink.events], ids)
 
     def test_unknown_cursors(self) -> None:
-        """A cursor of another feed, or beyond this one's end, is an error."""
+        """A cursor of another feed, or beyond the end of this one, is an error."""
         self.market.order(self.ann)
         self.market.run(1)
         events = self.market.ask("list_order_events", self.operator)["events"]
@@ -195,7 +194,7 @@ class FeedTests(MarketCase):
                 )
 
     def test_shard_away(self) -> None:
-        """Events wait for a shard that does not answer, and none is left out."""
+        """No event is skipped while a shard is unavailable."""
         first = self.market.order(self.ann)["id"]
         self.market.run(1)
         member = self.market.groups["s1"].members["s1r0"]
@@ -214,14 +213,14 @@ class FeedTests(MarketCase):
 
 
 class PaymentTests(MarketCase):
-    """A shop whose orders are paid outside."""
+    """A shop with an external payment provider."""
 
     shop = Shop(
         payment_url="https://pay.example/", terms=Terms(payment_seconds=60, shipping=5)
     )
 
     def test_paid(self) -> None:
-        """An order holds its stock until it is paid, and is placed then."""
+        """An order holds its stock until it is paid, and is then placed."""
         order = self.market.order(self.ann)
         self.assertEqual((order["status"], order["total"]), ("unpaid", 105))
         self.assertEqual(self.market.stock(), 99)
@@ -237,7 +236,7 @@ class PaymentTests(MarketCase):
         )
 
     def test_not_paid(self) -> None:
-        """Its stock is back two seconds after the time for it has ended, at most."""
+        """An unpaid order is restocked within two seconds of its deadline."""
         order = self.market.order(self.ann)
         self.market.run(59)
         self.assertEqual(self.market.stock(), 99)
@@ -249,7 +248,6 @@ class PaymentTests(MarketCase):
         self.assertEqual(found["status"], "cancelled")
 
     def test_cancelled_by_its_user(self) -> None:
-        """Until it is paid its user may cancel it."""
         order = self.market.order(self.ann)["id"]
 
         self.market.ask("cancel_order", self.ann, order=order)
@@ -258,13 +256,12 @@ class PaymentTests(MarketCase):
 
 
 class UnpaidTests(MarketCase):
-    """A shop that holds little for those who do not pay."""
+    """A shop that limits how many units a customer can hold unpaid."""
 
     shop = Shop(terms=Terms(payment_seconds=60), unpaid_pieces=2)
 
     def test_bound(self) -> None:
-        """Who has so many of an item unpaid gets no more, but of other items; whoever
-        has paid does, and so do others."""
+        """The limit applies per customer and item, and paying frees it again."""
         first = self.market.order(self.ann, key="k")
         second = self.market.order(self.ann)
         self.assertEqual(self.market.order(self.ann, "B")["status"], "unpaid")
@@ -283,12 +280,12 @@ class UnpaidTests(MarketCase):
 
 
 class ContactTests(MarketCase):
-    """A shop that wants to know who buys."""
+    """A shop that requires contact details."""
 
     shop = Shop(ask=("email",))
 
     def test_asked(self) -> None:
-        """Without what the shop asks for there is no order; with it, it is kept."""
+        """A checkout needs the required details, which are stored with the order."""
         self.market.ask("add_to_cart", self.ann, item="A", quantity=1)
         self.assertEqual(self.refused("checkout", self.ann), "bad_request")
         wrong = {"name": "Ann"}

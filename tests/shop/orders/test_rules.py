@@ -1,4 +1,4 @@
-"""Orders, from their beginning to their end."""
+"""Tests for the state machine rules that create, find and list orders."""
 
 from __future__ import annotations
 
@@ -77,10 +77,10 @@ class OrderCase(SynchronousTestCase):
 
 
 class OrderTests(OrderCase):
-    """Checkouts as a shard sees them."""
+    """A shard's side of a checkout."""
 
     def test_begin(self) -> None:
-        """A checkout begins with a pending order of the cart's lines, in that order."""
+        """A checkout creates a pending order with the cart's lines, in sequence."""
         begun = self.begin()
 
         self.assertEqual(
@@ -107,14 +107,13 @@ class OrderTests(OrderCase):
         self.assertEqual(self.page(), Orders((shown,), None))
 
     def test_empty_cart(self) -> None:
-        """There is nothing to check out in an empty cart."""
         self.assertEqual(
             self.group.do(BeginCheckout(self.session, None, None)), EMPTY_CART
         )
         self.assertEqual(self.pending(), ())
 
     def test_placed(self) -> None:
-        """A taken order is placed as it was taken, and its cart is empty again."""
+        """An allocated order is placed, and its cart is emptied."""
         begun = self.begin()
 
         answer = self.finish(begun)
@@ -136,7 +135,7 @@ class OrderTests(OrderCase):
         self.assertEqual(cart, Cart(3, (), None))
 
     def test_refused(self) -> None:
-        """A refused checkout leaves no order, and the cart as it was (S8)."""
+        """A rejected checkout leaves no order, and leaves the cart as it was (S8)."""
         before = None
         for decision, code in ((SHORT, "out_of_stock"), (Lapsed(), "conflict")):
             begun = self.begin()
@@ -153,7 +152,7 @@ class OrderTests(OrderCase):
             self.assertEqual(after, Cart(before.version, before.items, None))
 
     def test_finished_before(self) -> None:
-        """Finishing what is finished does nothing: it is what it is."""
+        """Finishing an order that is already finished, or unknown, changes nothing."""
         placed = self.begin()
         order = self.finish(placed)
         refused = self.begin()
@@ -167,14 +166,13 @@ class OrderTests(OrderCase):
         self.assertEqual(self.group.replica.tables(), before)
 
     def test_other_lines_than_ordered(self) -> None:
-        """An order is never placed with other lines than were taken for it."""
+        """An order is never placed with other lines than were allocated for it."""
         begun = self.begin()
         other = Taken((OrderLine("A", "Item A", 1, 200),), 200, self.group.time)
 
         self.assertRaises(AssertionError, self.finish, begun, other)
 
     def test_find_is_private(self) -> None:
-        """An order is there for its user alone."""
         begun = self.begin()
         self.group.log_in("bob")
 
@@ -182,7 +180,7 @@ class OrderTests(OrderCase):
         self.assertIsNone(self.find(begun.order, "bob"))
 
     def test_find_other_ids(self) -> None:
-        """What is no order's id finds none, whatever it looks like."""
+        """A malformed id finds no order, however similar it is to a real one."""
         index = self.begin().index
         for order in (
             "",
@@ -200,7 +198,7 @@ class OrderTests(OrderCase):
             self.assertIsNone(self.find(order), order)
 
     def test_finished_index(self) -> None:
-        """Everything up to the oldest pending order is finished, refused ones too."""
+        """The finished index stops just before the oldest pending order."""
         finished = []
         self.assertEqual(self.group.read(orders.finished_index), 0)
         first = self.begin()
@@ -213,7 +211,7 @@ class OrderTests(OrderCase):
         self.assertEqual(finished, [first.index - 1, first.index - 1, second.index])
 
     def test_before_the_group_is_founded(self) -> None:
-        """An order needs the group's id; without it nothing is begun or remembered."""
+        """Until the group has an id, a checkout is rejected and nothing is stored."""
         group = self.group
         group.replica, log = Replica("shard"), group.log[1:]
         for index, payload in log:
@@ -229,13 +227,13 @@ class OrderTests(OrderCase):
 
 
 class ListingTests(OrderCase):
-    """A user's orders, page by page."""
+    """Paging through a user's orders."""
 
     def ids(self, page: Orders) -> list[str]:
         return [order.id for order in page.orders]
 
     def test_newest_first(self) -> None:
-        """Pages go from the newest order to the oldest, and the last one says so."""
+        """Pages go from newest to oldest, and the last one has no ``next``."""
         begun = []
         for _ in range(5):
             begun.append(self.begin())
@@ -255,7 +253,7 @@ class ListingTests(OrderCase):
         self.assertEqual(self.page(4).next, newest_first[3])
 
     def test_goes_on_after_a_refused_one(self) -> None:
-        """A page may begin after an order that has been refused meanwhile."""
+        """A page may start after an order that has since been rejected."""
         placed = self.begin()
         self.finish(placed)
         refused = self.begin()
@@ -266,7 +264,6 @@ class ListingTests(OrderCase):
         self.assertEqual(self.ids(self.page(1, page.next)), [placed.order])
 
     def test_before_what(self) -> None:
-        """Orders cannot be listed from what is no order's id here."""
         self.finish(self.begin())
         for before in ("", "odd", "feed-", "other-9"):
             with self.assertRaises(Refused) as caught:
@@ -274,7 +271,7 @@ class ListingTests(OrderCase):
             self.assertEqual(caught.exception.code, "not_found")
 
     def test_a_page_fits_a_line(self) -> None:
-        """A page ends where the next order would be too much for a line."""
+        """A page ends before it would exceed the size limit of a response."""
         lines = [(f"{number:032}", 1_000_000) for number in range(CART_LINES_MAX)]
         begun = 0
         for _ in range(45):

@@ -1,4 +1,4 @@
-"""Searches among orders, by those who run the shop."""
+"""Tests for the staff's order search."""
 
 from __future__ import annotations
 
@@ -17,8 +17,6 @@ from tests.shop.orders.test_rules import OrderCase
 
 
 class FindingTests(OrderCase):
-    """Who looks for an order finds it."""
-
     def order(self, contact: Contact | None = None) -> CheckoutBegun:
         self.group.do(AddToCart(self.session, None, "A", 1))
         kept = None if contact is None else contacts.stored(contact)
@@ -31,7 +29,7 @@ class FindingTests(OrderCase):
         return begun
 
     def find_all(self, **wanted: Any) -> list[str]:
-        """Page through all that is found."""
+        """Return the ids of all matching orders, across all pages."""
         found: list[str] = []
         before = None
         while True:
@@ -45,21 +43,20 @@ class FindingTests(OrderCase):
                 return found
 
     def test_each_once(self) -> None:
-        """Paging through orders of one second gives each once, newest first."""
+        """Orders from the same second are each listed once, newest first."""
         ids = [self.order().order for _ in range(25)]
 
         self.assertEqual(self.find_all(limit=4), ids[::-1])
         self.assertEqual(self.find_all(limit=25), ids[::-1])
 
     def test_tracking_in_any_case(self) -> None:
-        """Nobody types a parcel's number in capitals."""
         order = self.order().order
         self.group.do(MarkOrder(None, None, order, "shipped", "RR12ch", by="boss"))
 
         self.assertEqual(self.find_all(text="rr12CH"), [order])
 
     def test_by_text(self) -> None:
-        """People are found by parts of what they typed, without case and accents."""
+        """Any part of the contact details matches, ignoring case and accents."""
         order = self.order(
             Contact("Zoë Müller", "zoe@example.org", "Weg 5%\n8000 Zürich")
         ).order
@@ -77,7 +74,7 @@ class FindingTests(OrderCase):
         self.assertEqual(self.find_all(text="'; DROP TABLE orders"), [])
 
     def test_by_state(self) -> None:
-        """Each filter leaves out all others."""
+        """Each filter returns only the orders that match it."""
         packed, cancelled, fresh = (self.order().order for _ in "abc")
         self.group.do(MarkOrder(None, None, packed, "packed", by="operator"))
         self.group.do(CancelOrder(None, None, cancelled, by="operator"))
@@ -92,7 +89,7 @@ class FindingTests(OrderCase):
         self.assertEqual(self.find_all(user="bob"), [])
 
     def test_by_time(self) -> None:
-        """A day's orders are those since its beginning, and before its end."""
+        """``since`` is inclusive and ``until`` is exclusive."""
         old = self.order().order
         self.group.time += 100
         new = self.order().order

@@ -1,22 +1,22 @@
-"""Files that shops have -> items, and back: pure, whatever has written them.
+"""Imports and exports the catalogue as CSV files and workbooks, without any I/O.
 
 Read in this order::
 
-    reader.py        a whole file -> items, with all that is wrong
-    file_types.py    a file -> rows of cells
-    encodings.py     bytes -> text
-    workbooks.py     the same of Excel and LibreOffice
-    headers.py       which column says what
-    column_names.py  what columns are called, in exports and price lists
+    reader.py        reads a whole file into items, errors and notices
+    file_types.py    detects the file's format and yields rows of cells
+    encodings.py     detects the encoding of a text file
+    workbooks.py     reads Excel and LibreOffice workbooks
+    headers.py       finds the header row and the role of each column
+    column_names.py  the known column titles, in many languages
     platforms.py     the shop platforms whose exports are recognised, as data
-    products.py      rows -> what is for sale, in its sizes and colours
+    products.py      turns rows into products and their variants
     visibility.py    decides which rows are hidden
-    values.py        texts -> an item's fields
-    money.py         numbers as people write them
+    values.py        converts and validates an item's fields
+    money.py         parses numbers and prices in any locale's notation
     currencies.py    recognises the currency in a title or a cell
-    text.py          text as spreadsheets and web pages have it
-    import_plan.py   what a file changes in a catalogue, and the parts it is sent in
-    report.py        all that, for a terminal and for a page
-    writer.py        the catalogue as a file
-    errors.py        how a file is refused as a whole
+    text.py          escapes formulas, strips HTML and quotes cells for messages
+    import_plan.py   compares a file with the catalogue, and splits it into batches
+    report.py        the import report, for the terminal and the operator's page
+    writer.py        exports the catalogue as CSV
+    errors.py        the error that rejects a whole file
 """

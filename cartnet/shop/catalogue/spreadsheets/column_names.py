@@ -1,7 +1,7 @@
-"""What columns are called: in exports of shops, and in people's own price lists.
+"""The column titles that shop exports and hand-made price lists use.
 
-Names are compared without case, accents, signs and blanks. Of several columns for one
-thing the one counts whose name comes first here.
+Titles are compared ignoring case, accents, punctuation and spacing. If several columns
+could fill the same role, the one whose title is listed first wins.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ Field = Literal[
     "group",
     "option",
 ]
-"""What may be said of an item."""
+"""An item field that a file can set."""
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
 
@@ -103,7 +103,7 @@ _NAMES: Final = {
     "option 3": "option3 value|option value 3",
     "parent": "parent|ubergeordnetes produkt|superior|genitore|родительский",
 }
-"""By what a column says; most of these are an item's :data:`Field` itself."""
+"""The known titles for each column role. Most roles are named after a :data:`Field`."""
 
 FIELD_OF: Final[dict[str, Field]] = {
     **{name: name for name in FIELDS},
@@ -127,10 +127,10 @@ FIELD_OF: Final[dict[str, Field]] = {
     "option 2": "option",
     "option 3": "option",
 }
-"""What a column is used for."""
+"""The item field that each column role contributes to."""
 
 _TITLE_CHARACTERS_MAX: Final = 200
-"""A longer text is no column's name, whatever comes behind."""
+"""Only this much of a title is compared, since no known title is longer."""
 
 _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
 _SIGNS: Final = re.compile(r"[\W_]+")
@@ -139,14 +139,14 @@ _ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$
 
 
 def plain(title: str) -> str:
-    """Return a column's name as it is compared."""
+    """Normalise a column title for comparison."""
     letters = unicodedata.normalize("NFKD", title[:_TITLE_CHARACTERS_MAX].casefold())
     kept = "".join(each for each in letters if not unicodedata.combining(each))
     return _SIGNS.sub(" ", kept).strip()
 
 
 def _bare(title: str) -> str:
-    """Return the same without what stands in brackets."""
+    """Normalise a column title, dropping any text in brackets."""
     return plain(_BRACKETS.sub(" ", unicodedata.normalize("NFKC", title)))
 
 
@@ -158,7 +158,7 @@ _ROLES: Final = {
 
 
 def role_of(title: str) -> tuple[str, int] | None:
-    """Return what a column of this name says, and how far down the list that is."""
+    """Return the role of a column title and its rank in that role's list, or None."""
     whole, bare = plain(title), _bare(title)
     for name in (whole, bare, _CURRENCY.sub("", whole), _CURRENCY.sub("", bare)):
         if name in _ROLES:
@@ -166,15 +166,15 @@ def role_of(title: str) -> tuple[str, int] | None:
     for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
         if name in _ROLES and _ROLES[name][0] == "price" and currency_in(title):
             return _ROLES[name]
-    # Square has one for each place.
+    # Square has one stock column for each location.
     return ("stock", 99) if whole.startswith("current quantity ") else None
 
 
 def is_known(title: object) -> bool:
-    """Whether this is the name of a column."""
+    """Return whether a cell holds a known column title."""
     return isinstance(title, str) and role_of(title) is not None
 
 
 def spellings(titles: list[str]) -> set[str]:
-    """Return the titles as they are compared, with and without their brackets."""
+    """Return the normalised titles, both with and without their bracketed parts."""
     return {*map(plain, titles), *map(_bare, titles)}

@@ -21,7 +21,10 @@ CODES: Final = frozenset(
 """The ISO 4217 codes of national currencies."""
 
 _ALSO_WORDS: Final = frozenset("ALL BOB CUP GEL MAD MOP PEN RUB TOP TRY".split())
-"""Codes that count only if their capitals stand out: "Price (per cup)" has none."""
+"""Codes that are also ordinary words, as in "Price (per cup)".
+
+They count only when written in capitals within otherwise mixed-case text.
+"""
 
 _SIGNS: Final = {
     "€": "EUR",
@@ -55,5 +58,5 @@ def currency_in(text: str) -> str | None:
 
 
 def can_mean(label: str | None, currency: str | None) -> bool:
-    """Whether a result of :func:`currency_in` can stand for the given ISO code."""
+    """Return whether a result of :func:`currency_in` can stand for an ISO code."""
     return label is not None and currency in _SIGNS.get(label.upper(), label).split()

@@ -1,4 +1,4 @@
-"""Bytes -> text, whichever way Windows, macOS and spreadsheets have saved them."""
+"""Detects the encoding of a text file, including legacy Windows and Mac code pages."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _MARKS: Final = (
     (codecs.BOM_UTF16_LE, "utf-16-le"),
     (codecs.BOM_UTF16_BE, "utf-16-be"),
 )
-"""In this order: UTF-16's little-endian mark begins UTF-32's."""
+"""Byte order marks. UTF-32 comes first, because its mark starts with UTF-16's."""
 
 _NAMES: Final = {
     "utf-8": "UTF-8",
@@ -39,8 +39,8 @@ _WESTERN: Final = "".join(
 _TURKISH: Final = "çğıöşüÇĞİÖŞÜâîûÂÎÛ€–—‘’“”…°×®™\xa0"
 
 _WESTERN_WORDS: Final = re.compile(
-    # Letters with accents stand alone or in pairs, no sign stands within a word, and no
-    # capital behind a small letter.
+    # In real words, no three accented letters follow each other, no symbol is inside a
+    # word, and no accented capital follows a lower-case letter.
     rf"(?!.*[^\W\d_\x00-\x7f]{{3}})"
     rf"(?!.*[^\W\d_](?:·(?!l)|[¿¡²³½¼¾µ§°º£€‚„´…])[^\W\d_])"
     rf"(?!.*[a-z][ÄÖÜÀÂÆÇÉÈÊËÎÏÔŒÙÛŸÁÍÑÓÚÅØÌÒ])[\x00-\x7f{_WESTERN}]*",
@@ -55,8 +55,11 @@ _LIKELY: Final = (
     ("cp850", _WESTERN_WORDS),
     ("cp1254", _TURKISH_WORDS),
 )
-"""What most such files are in. A price list has few letters beyond ASCII, too few for
-statistics, but in another code page they are no letters of these languages."""
+"""The most common legacy encodings, each with a pattern of plausible text.
+
+A price list has too few non-ASCII letters for statistical detection. But decoding it
+with the wrong code page gives characters that these languages do not use.
+"""
 
 _OTHERS: Final = [
     *("cp1250", "cp1251", "cp1253", "cp1255", "cp1256", "cp1257", "cp1258", "cp874"),
@@ -65,9 +68,9 @@ _OTHERS: Final = [
 
 
 def text_of(data: bytes) -> tuple[str, str]:
-    """Return a file's text, and the name of its encoding for people.
+    """Decode a file, and return its text and the display name of its encoding.
 
-    :raises Unreadable: it is no text.
+    :raises UnreadableFile: if the file is not text.
     """
     for mark, encoding in _MARKS:
         if data.startswith(mark):
@@ -96,7 +99,7 @@ def _decoded(data: bytes, encoding: str) -> tuple[str, str]:
 
 
 def _wide(data: bytes) -> str | None:
-    """Tell UTF-16 without a mark: every other byte of its commas and digits is 0."""
+    """Detect UTF-16 without a byte order mark, from its alternating zero bytes."""
     head = data[:IMPORT_GUESSED_BYTES_MAX]
     pairs = len(head) // 2
     if pairs and head[1::2].count(0) > 0.6 * pairs > 10 * head[::2].count(0):
@@ -107,7 +110,7 @@ def _wide(data: bytes) -> str | None:
 
 
 def _guessed(data: bytes) -> str:
-    """Guess by the lines that have more than ASCII."""
+    """Guess a legacy encoding from the lines that contain non-ASCII bytes."""
     telling = b""
     for line in data.splitlines(keepends=True):
         if not line.isascii() and len(telling) < IMPORT_GUESSED_BYTES_MAX:

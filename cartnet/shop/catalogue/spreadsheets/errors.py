@@ -1,7 +1,7 @@
-"""How a file is refused as a whole."""
+"""The error that rejects a whole file."""
 
 from __future__ import annotations
 
 
 class Unreadable(Exception):
-    """A file that is no catalogue; the message is one sentence that says why."""
+    """The file cannot be read as a catalogue. The message explains why to the user."""

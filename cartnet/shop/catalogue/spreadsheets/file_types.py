@@ -1,4 +1,4 @@
-"""A file -> rows of cells, whatever has written it."""
+"""Detects a file's format, and reads it as rows of cells."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
 from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook, sheets_of
 
 Cell = str | Decimal
-"""A number is one where the file says so."""
+"""A cell is a Decimal only if the file itself stores it as a number."""
 
 Row = Sequence[Cell]
 
@@ -31,11 +31,11 @@ SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"
 
 @dataclass(frozen=True)
 class Table:
-    """An opened file.
+    """One table: a CSV file, or a sheet of a workbook.
 
-    :ivar format: what it is, for people.
-    :ivar encoding: of its text, or None.
-    :ivar rows: all of them, with their numbers from 1 on.
+    :ivar format: a description of the format, for the report.
+    :ivar encoding: the name of the text encoding, or None for a workbook.
+    :ivar rows: each row with its number, counting from 1.
     """
 
     format: str
@@ -44,9 +44,10 @@ class Table:
 
 
 def tables_of(data: bytes) -> Iterator[Table]:
-    """Open a file; a workbook has several tables, any other file one.
+    """Yield each sheet of a workbook, or the single table of a CSV file.
 
-    :raises Unreadable: also later, from the rows.
+    :raises UnreadableFile: if the file cannot be read. Iterating over the rows may
+        raise it too.
     """
     if len(data) > IMPORT_FILE_BYTES_MAX:
         raise Unreadable(f"expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB")
@@ -62,7 +63,7 @@ def tables_of(data: bytes) -> Iterator[Table]:
     first, _, rest = text.partition("\n")
     skipped = 0
     if first.strip().lower().startswith("sep=") and len(first.strip()) <= 5:
-        # What Excel takes as the separator, above all else.
+        # A first line such as "sep=;" sets the separator, as it does in Excel.
         separator, text, skipped = first.strip("\r\n ")[4:] or "\t", rest, 1
     else:
         separator = _separator(text)
@@ -72,7 +73,7 @@ def tables_of(data: bytes) -> Iterator[Table]:
 
 
 def _separator(text: str) -> str:
-    """Take the one by which most names of columns are known, or else most cells are."""
+    """Pick the separator that gives the most known titles, or else the most cells."""
     best, most = ",", (0, 0)
     head = io.StringIO(text[:IMPORT_CELL_CHARACTERS_MAX], newline="")
     lines = [line for _, line in zip(range(IMPORT_HEAD_ROWS_MAX), head, strict=False)]

@@ -1,4 +1,4 @@
-"""Which column says what: by their names, or as the owner says."""
+"""Finds a file's header row, and decides the role of each column."""
 
 from __future__ import annotations
 
@@ -32,17 +32,17 @@ _PLATFORM_RANK: Final = 1_000
 _TITLE_CHARACTERS_SHOWN: Final = 200
 
 _NAMED: Final = ("id", "sku", "handle", "name")
-"""One of these has to tell whose a row is."""
+"""A header needs one of these roles, so that each row's item can be identified."""
 
 
 @dataclass(frozen=True)
 class Head:
-    """The row with the columns' names.
+    """The header row, and the meaning of its columns.
 
-    :ivar cells: all that stands there.
-    :ivar places: of the columns that are used, by what they say.
-    :ivar titles: their names, as the file has them.
-    :ivar left_out: the names of the others.
+    :ivar cells: all cells of the row.
+    :ivar positions: the index of each used column, by role.
+    :ivar titles: the title of each used column as the file spells it, by role.
+    :ivar left_out: the titles of the columns that are ignored.
     :ivar platform: the shop software that exported the file, or the plain price list.
     :ivar price_titles: the titles of all columns that could supply the price.
     """
@@ -62,14 +62,16 @@ class Head:
 
     @property
     def is_own(self) -> bool:
-        """Whether it is this shop's own export: each text is meant to the letter."""
+        """Whether cartnet exported the file, so that its cells are taken literally."""
         return self.source == "cartnet"
 
 
 def columns_of(text: str) -> dict[Field, str]:
-    """Read which column is which: ``name=Titel,price=VK``; an empty one is left out.
+    """Parse a column mapping such as ``name=Titel,price=VK``.
 
-    :raises Unreadable: it says something else.
+    An empty title means that the field is not imported.
+
+    :raises UnreadableFile: if the mapping is malformed.
     """
     found = list(_FIELD.finditer(text))
     if not found or found[0].start() != 0:
@@ -88,10 +90,11 @@ def columns_of(text: str) -> dict[Field, str]:
 def find_head(
     rows: Iterator[tuple[int, Row]], wanted: Mapping[Field, str], currency: str | None
 ) -> tuple[Head | None, Iterator[tuple[int, Row]]]:
-    """Find the columns' names below whatever title there is; return them, and the rows.
+    """Find the header among the first rows, and return it with the rows below it.
 
+    :param column_map: the titles that the user has chosen for some fields.
     :param currency: the shop's ISO 4217 code, which selects among price columns.
-    :raises Unreadable: a column that is wanted is not there.
+    :raises UnreadableFile: if a column in ``column_map`` does not exist.
     """
     top = list(islice(rows, IMPORT_HEAD_ROWS_MAX))
     best, most = None, 1
@@ -146,7 +149,7 @@ def _head(
 def _candidates(
     titles: list[str], roles: list[tuple[str, int] | None], wanted: Mapping[Field, str]
 ) -> dict[str, dict[int, int]]:
-    """Return, for each role, the rank of every column that could fill it, by place."""
+    """Return, for each role, the rank of every candidate column by its position."""
     candidates: dict[str, dict[int, int]] = {}
     for place, (title, known) in enumerate(zip(titles, roles, strict=True)):
         found = known
@@ -164,7 +167,7 @@ def _candidates(
 
 
 def _best(ranks: Mapping[int, int]) -> int:
-    """Return the place with the lowest rank; of several, the last."""
+    """Return the position with the lowest rank, or the last one if there is a tie."""
     return min(ranks, key=lambda place: (ranks[place], -place))
 
 
@@ -183,7 +186,7 @@ def _price_place(
 
 
 def _tidy(places: dict[str, int], titles: list[str], platform: Platform) -> None:
-    """Leave out what these columns mean elsewhere."""
+    """Drop or reassign the columns that mean something else on this platform."""
     own = {titles[at].lower() for at in places.values()}
     if platform.prefers_id and {"id", "name", "price"} <= own:
         places.pop("sku", None)

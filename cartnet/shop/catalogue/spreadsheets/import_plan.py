@@ -1,4 +1,4 @@
-"""What a file changes in a catalogue, and the parts in which it is sent there."""
+"""Compares a file with the catalogue, and splits the changes into batches."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ _encode = msgspec.json.Encoder().encode
 
 @dataclass
 class Plan:
-    """A file, held against the catalogue.
+    """The changes that importing a file would make.
 
-    :ivar items: what is to be sent; none where something is wrong.
-    :ivar outcomes: the first that are new or changed.
-    :ivar unstocked: new ones that come in with a stock of 0, since nothing says more.
-    :ivar is_first: whether there are but the demo's items so far, which then have to
-        go: the file is to replace the catalogue.
+    :ivar items: the items to send, or none if the file has errors.
+    :ivar outcomes: the first few new or changed items, for the report.
+    :ivar unstocked: the ids of new items that get a stock of 0 because none was given.
+    :ivar is_first: whether the catalogue still holds only the demo items. The file then
+        replaces them.
     """
 
     reading: Reading
@@ -52,7 +52,7 @@ class Plan:
     is_first: bool = False
 
     def parts(self) -> Iterator[tuple[StagedItem, ...]]:
-        """Return the items in parts, each of which is a request that is taken."""
+        """Yield the items in batches that each fit within the limits of one request."""
         part: list[StagedItem] = []
         length = signs = 0
         for item in self.items:
@@ -72,7 +72,7 @@ class Plan:
     def report(
         self, name: str, outcome: Imported | None = None, *, imported: bool = False
     ) -> Report:
-        """Sum up what was made of the file ``name``, and what came of it or would."""
+        """Build the report for the file ``name``, after a real import or a dry run."""
         reading = self.reading
         notices = reading.notices
         if self.unstocked:
@@ -109,9 +109,9 @@ class Plan:
 def plan(
     reading: Reading, known: Iterable[DescribedItem], stock: int | None, decimals: int
 ) -> Plan:
-    """Hold a file against all items there are; what is wrong joins its errors.
+    """Compare a file with the existing items, adding any errors to ``parsed``.
 
-    :param stock: of new items for which the file has none.
+    :param stock: the default stock for new items that have none in the file.
     """
     before = {item.id: item for item in known}
     planned = Plan(reading, [], [], [], _are_demo(before))
@@ -128,11 +128,12 @@ def plan(
                 if stock is None:
                     planned.unstocked.append(item.item)
         else:
-            # What is as it was may be sold, or changed by others, until this counts.
+            # Send only the fields that differ. The others, such as the stock, may
+            # change before the import is applied, and must not be overwritten.
             changes = {name: getattr(item, name) for name in _differing(old, item)}
             item = StagedItem(item.item, **changes)
             if not changes:
-                planned.items.append(item)  # That it is there has to be said.
+                planned.items.append(item)  # Mention it, so that it is not removed.
                 continue
         planned.items.append(item)
         if len(planned.outcomes) < IMPORT_SHOWN_ITEMS_MAX:
@@ -144,13 +145,13 @@ def plan(
 
 
 def _are_demo(known: Mapping[str, DescribedItem]) -> bool:
-    """Whether nobody has made any of these items; some may have been sold."""
+    """Return whether these are exactly the demo items, ignoring their stock."""
     found = {(item.id, item.name, item.price) for item in known.values()}
     return found == {(item.id, item.name, item.price) for item in INITIAL_ITEMS}
 
 
 def _differing(old: DescribedItem, new: StagedItem) -> Iterator[str]:
-    """Give the fields that say another thing than before; what is empty is none."""
+    """Yield the names of the fields that differ, treating empty as missing."""
     for name in _FIELDS:
         wanted, there = getattr(new, name), getattr(old, name)
         if wanted is None or (wanted or None) == (there or None):

@@ -1,4 +1,4 @@
-"""Numbers as people write them -> exact ones, and prices in the smallest unit."""
+"""Parses numbers in any locale's notation, and converts prices to minor units."""
 
 from __future__ import annotations
 
@@ -14,28 +14,30 @@ from cartnet.shop.catalogue.spreadsheets.text import quoted
 from cartnet.shop.pricing.currencies import written
 
 Whole = Literal["whole", "cents"]
-"""What a whole number is in a column of prices: 50 is 50.00, or 0.50."""
+"""The meaning of an integer in a price column: 50 is either 50.00 or 0.50."""
 
 _SPACES: Final = re.compile(r"(?<=\d)[\s'’`´_٬](?=\d{3}(?!\d))")
 _FIGURE: Final = re.compile(r"\d(?:[\d.,]*\d)?|[.,]\d+")
 _GROUPS: Final = re.compile(r"\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}|\d+")
-"""Thousands, also as in India: 1,00,000."""
+"""Digits grouped by thousands, including the Indian style 1,00,000."""
 
 _MARKS: Final = frozenset(
     "kr kč zł fr sfr rs rp ft lei лв руб р din rm tl r nt hk a us c s eur euro".split()
 )
 _DIGITS_MAX: Final = 18
 _SHORTENED: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d+", re.IGNORECASE)
-"""What a spreadsheet makes of a number for which a column is too narrow."""
+"""Scientific notation, which a spreadsheet uses when a column is too narrow."""
 
 
 @dataclass(frozen=True)
 class Number:
-    """What a cell says.
+    """A number parsed from a cell.
 
     :ivar is_money: whether it has a separator, a fraction or a currency.
-    :ivar is_sure: whether it can be nothing else: 859.0 may be a whole number, too.
-    :ivar decimal: what separates its decimals, if anything; ``thousands`` likewise.
+    :ivar is_unambiguous: whether it is certainly in major units. 859.0 is not, because
+        some programs write integers that way.
+    :ivar decimal: its decimal separator, or an empty string.
+    :ivar thousands: its thousands separator, or an empty string.
     """
 
     value: Decimal
@@ -46,10 +48,11 @@ class Number:
 
 
 def number_of(cell: str | Decimal, decimals: int = 2) -> Number:
-    """Read a number; exactly three digits behind a lone separator are thousands.
+    """Parse a number. A single separator before exactly three digits marks thousands.
 
-    :param decimals: of the shop's prices: with three of them, those are the decimals.
-    :raises ValueError: it is none; a sentence says why.
+    :param decimals: the decimal places of the shop's currency. If that is 3, such a
+        separator is a decimal point instead.
+    :raises ValueError: if the cell is not a number. The message is for the user.
     """
     if isinstance(cell, Decimal):
         if not cell.is_finite() or abs(cell) >= 10**_DIGITS_MAX:
@@ -87,7 +90,7 @@ def number_of(cell: str | Decimal, decimals: int = 2) -> Number:
 def _separated(
     cell: str, figure: str, decimals: int, *, grouped: bool
 ) -> tuple[Decimal, str, str]:
-    """Tell decimals from thousands."""
+    """Return a figure's value, its decimal separator and its thousands separator."""
     signs = [each for each in figure if each in ".,"]
     if not signs:
         return Decimal(figure), "", ""
@@ -113,7 +116,7 @@ def _separated(
 
 
 def _in_ascii(text: str) -> str:
-    """Return a text with digits and separators of all scripts as ASCII has them."""
+    """Convert the digits and separators of other scripts to ASCII."""
     text = unicodedata.normalize("NFKC", text).strip()
     if text.isascii():
         return text
@@ -123,7 +126,7 @@ def _in_ascii(text: str) -> str:
 
 
 def _is_currency(before: str, after: str) -> bool:
-    """Whether nothing but a currency stands around a number."""
+    """Return whether the text around a number is at most a currency and a sign."""
     if any(each.isdigit() for each in before + after):
         return False
     # Swiss prices end in a dash: 49.-
@@ -138,13 +141,14 @@ def _is_currency(before: str, after: str) -> bool:
 
 @dataclass(frozen=True)
 class Prices:
-    """A column of prices, in the smallest unit.
+    """A parsed column of prices.
 
-    :ivar amounts: by row; ``errors`` why one is none.
-    :ivar are_sure: whether one of them shows what the others mean.
-    :ivar are_cents: whether its whole numbers were taken for the smallest unit.
-    :ivar rounded: the first row that had more decimals than a price has.
-    :ivar mixed: the first whose thousands look like others' decimals.
+    :ivar amounts: the prices in minor units, by row.
+    :ivar errors: the reason why each invalid price was rejected, by row.
+    :ivar are_unambiguous: whether some price shows that the column is in major units.
+    :ivar are_cents: whether integers were read as minor units.
+    :ivar rounded: the first row that had more decimal places than the currency.
+    :ivar mixed: the first row whose thousands separator is another row's decimal point.
     """
 
     amounts: Mapping[int, int]
@@ -158,10 +162,10 @@ class Prices:
 def prices_of(
     cells: Mapping[int, str | Decimal], decimals: int, wanted: Whole | None
 ) -> Prices:
-    """Read a column of prices, by row.
+    """Parse a column of prices, given by row.
 
-    :param wanted: what whole numbers are; None: money once any cell has a separator,
-        and else the smallest unit.
+    :param unit: the meaning of integers. If it is None, they are minor units unless
+        some cell has a separator or a currency.
     """
     numbers: dict[int, Number] = {}
     errors: dict[int, str] = {}
@@ -181,7 +185,8 @@ def prices_of(
         exact = number.value.scaleb(places)
         amount = exact.quantize(Decimal(1), ROUND_HALF_UP)
         if amount != exact:
-            # What a workbook has computed has more decimals than it shows.
+            # Round the results of formulas, which have more decimals than are
+            # displayed.
             if places < 2 or number.value * 100 % 1 == 0:
                 errors[row] = f"{quoted(cells[row])} is no {_price(places, are_cents)}"
                 continue

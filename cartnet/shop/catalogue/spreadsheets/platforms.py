@@ -12,8 +12,10 @@ from dataclasses import dataclass, field, replace
 from typing import Final, Literal
 
 ParentLink = Literal["handle", "position", "reference", "list"]
-"""How a variant's row is tied to its product's row: they share a handle, the variant
-follows the product, the variant names the product, or the product lists its variants.
+"""The way in which a variant's row is tied to its product's row.
+
+In order: they share a handle, the variant follows the product, the variant names the
+product, or the product lists its variants.
 """
 
 

@@ -1,4 +1,4 @@
-"""Rows -> what is for sale: products in several sizes or colours take several rows."""
+"""Turns rows into products. A product with variants spans several rows."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from cartnet.shop.catalogue.spreadsheets.headers import Head
 from cartnet.shop.catalogue.spreadsheets.text import one_line, typed
 
 _PLAIN: Final = frozenset({"default title", "default", "regular"})
-"""Options of products that come in one kind."""
+"""The placeholder options that platforms give to products without variants."""
 
 _TOTALS: Final = frozenset(
     "total totals sum summe gesamt totaal totale suma somme итого".split()
@@ -30,13 +30,13 @@ _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 
 @dataclass
 class Product:
-    """A row, with what it has from the one above it that heads it.
+    """One row, completed with the values that it inherits from its parent row.
 
-    :ivar said: the texts, by what a column says.
-    :ivar id: its article number.
-    :ivar group: the name of the page that it shares with its other kinds.
-    :ivar why_not: why it is left out, if so.
-    :ivar wrong: why it cannot be read, if so.
+    :ivar texts: the text of each cell, by column role.
+    :ivar id: the item's id, which is its SKU if it has one.
+    :ivar group: the name of the product page that it shares with its other variants.
+    :ivar skip_reason: why the row is not imported, or an empty string.
+    :ivar error: why the row is invalid, or an empty string.
     :ivar has_own_name: whether the name is in this row, and not inherited.
     """
 
@@ -65,7 +65,7 @@ def kind_of(product: Product) -> str:
 
 
 class Products:
-    """Reads rows one after the other; empty ones are none."""
+    """Parses rows in order, remembering parent rows for the variants that follow."""
 
     def __init__(self, head: Head) -> None:
         self._head = head
@@ -73,7 +73,7 @@ class Products:
         self._groups: dict[str, str] = {}
 
     def of(self, rows: Iterable[tuple[int, Row]]) -> Iterator[Product]:
-        """Return what is for sale, and what was left out."""
+        """Yield a product for each non-empty row, even a skipped or invalid one."""
         columns = self._head.cells
         for number, row in rows:
             if not any(_text(cell, exact=False) for cell in row):
@@ -95,7 +95,7 @@ class Products:
             yield product
 
     def _complete(self, product: Product) -> None:
-        """Add what stands elsewhere: in the row that heads it, or in other columns."""
+        """Fill in the values that come from the parent row or from other columns."""
         said, heads = product.said, self._heads
         options = [
             one_line(said[name])
@@ -109,7 +109,7 @@ class Products:
             if product.price == "" and not options:
                 product.why_not = "it only adds a picture to the product above"
                 return
-            # What stands there is one more of the product, not this kind's own.
+            # This row's picture is an extra one of the product, not of the variant.
             said["picture"] = heads[key].get("picture") or said.get("picture", "")
             said.update(_inherited(said, heads[key]))
             product.name = one_line(said.get("name", ""))
@@ -128,7 +128,7 @@ class Products:
             whole = f"{base} - {product.option}"
             if base and len(whole) <= ITEM_NAME_CHARACTERS_MAX:
                 product.name = whole
-            # Two products may have one name, but not one page.
+            # Two products may have the same name, but must not share a page.
             own = self._groups.setdefault(base, family) == family
             product.group = base if own else f"{base} ({family})"
         needs_price = "price" in self._head.places and not platform.allows_empty_price
@@ -136,7 +136,7 @@ class Products:
             product.why_not = "it has no price"
 
     def _woocommerce(self, product: Product) -> list[str]:
-        """Return what tells a variation from the others of its parent."""
+        """Inherit from a WooCommerce variation's parent, and return its options."""
         said = product.said
         if kind_of(product) != "variation":
             self._heads.update(dict.fromkeys(product.reference_keys, said))
@@ -152,8 +152,11 @@ class Products:
 
 
 def without_points(products: Iterable[Product]) -> Product | None:
-    """Take 40.0 for 40 where all such article numbers end so: a program has written
-    them, and no person. Return the first of them."""
+    """Change ids such as 40.0 to 40, if all numeric ids end in ``.0``.
+
+    That only happens when a program has written them as floats. Return the first
+    changed product, or None.
+    """
     numbers = [each for each in products if _NUMBER.fullmatch(each.id)]
     if not all(each.id.endswith(".0") for each in numbers):
         return None
@@ -184,7 +187,7 @@ def _filled_cells(product: Product) -> int:
 
 
 def _is_total(product: Product) -> bool:
-    """Whether a row sums up the others."""
+    """Return whether a row is a total of the other rows."""
     names = [product.said.get(name, "") for name in ("id", "sku", "handle", "name")]
     return "".join(names).casefold().rstrip(":") in _TOTALS
 
@@ -213,15 +216,15 @@ def _inherited(said: Mapping[str, str], parent: Mapping[str, str]) -> dict[str, 
 
 
 def _made_of(parts: list[str]) -> str:
-    """Make an article number, the same one each time; nothing of nothing."""
+    """Derive a stable item id from some texts. Empty texts give an empty id."""
     letters = (
-        # Of many scripts vowels are marks.
+        # Keep combining marks, which are the vowels of many scripts.
         each if each.isalnum() or unicodedata.category(each)[0] == "M" else "-"
         for each in "-".join(parts).casefold()
     )
     made = re.sub("-+", "-", "".join(letters)).strip("-")
     if len(made) <= ITEM_ID_CHARACTERS_MAX:
         return made
-    # Cut, two long ones might be the same.
+    # Append a hash, since two long ids could be the same after truncation.
     digits = sha256(made.encode()).hexdigest()[:_HASH_DIGITS]
     return f"{made[: ITEM_ID_CHARACTERS_MAX - _HASH_DIGITS - 1]}-{digits}"

@@ -1,4 +1,4 @@
-"""A shop's file -> items, with all that was made of it and all that is wrong."""
+"""Reads a whole file into items, and collects its errors and notices."""
 
 from __future__ import annotations
 
@@ -34,16 +34,17 @@ from cartnet.shop.machines.inventory_commands import StagedItem
 from cartnet.shop.pricing.currencies import written
 
 _NET: Final = re.compile(r"\b(excl|netto|ht|net|bez dph)\b")
-"""In the names of columns whose prices lack the tax."""
+"""Words in a column title that indicate prices without tax."""
 
 
 @dataclass(frozen=True)
 class Wishes:
-    """What the owner says of a file.
+    """The user's options for reading a file.
 
-    :ivar columns: which is which, by their names; an empty one is left out.
-    :ivar stock: of new items for which the file has none.
-    :ivar prices: what whole numbers mean.
+    :ivar columns: the column title to use for each field. An empty title skips the
+        field.
+    :ivar stock: the default stock for new items that have none in the file.
+    :ivar prices: whether integers are major or minor units.
     """
 
     columns: dict[Field, str] = field(default_factory=dict)
@@ -53,7 +54,7 @@ class Wishes:
 
 @dataclass
 class Remarks:
-    """The first of many remarks, by their rows, and how many there are."""
+    """Keeps the first few remarks in row order, and counts all of them."""
 
     first: list[Remark] = field(default_factory=list)
     count: int = 0
@@ -66,9 +67,9 @@ class Remarks:
 
 @dataclass
 class Reading:
-    """What a file says.
+    """The result of reading a file.
 
-    :ivar items: by their rows; of no use where there are errors.
+    :ivar items: the items, by row number. They must not be used if there are errors.
     """
 
     table: Table
@@ -79,7 +80,7 @@ class Reading:
     notices: list[Notice] = field(default_factory=list)
 
     def error(self, row: int, name: str, reason: str) -> None:
-        """Note what is wrong in a row with a field of its item."""
+        """Record an error in the field ``name`` of a row."""
         wanted = "id" if name == "item" else name
         titles = self.head.titles.items()
         columns = (each for role, each in titles if FIELD_OF[role] == wanted)
@@ -88,7 +89,7 @@ class Reading:
 
     @property
     def columns(self) -> tuple[Column, ...]:
-        """Those that are used, as a report has them."""
+        """The columns that are used, in the form that the report lists them."""
         titles = self.head.titles
         return tuple(Column(FIELD_OF[role], titles[role]) for role in titles)
 
@@ -98,9 +99,9 @@ def read(
 ) -> Reading:
     """Read a whole file.
 
-    :param decimals: of the shop's prices.
+    :param decimals: the decimal places of the shop's currency.
     :param currency: the shop's ISO 4217 code, if it has one.
-    :raises Unreadable: it is no catalogue.
+    :raises UnreadableFile: if the file is not a catalogue.
     """
     first = None
     for table in tables_of(data):
@@ -172,7 +173,7 @@ def _read_items(
 def _check_currency(
     reading: Reading, sold: Iterable[Product], wishes: Wishes, currency: str | None
 ) -> None:
-    """Refuse prices in another currency, unless the owner has named their column."""
+    """Reject prices in another currency, unless the user has named their column."""
     head = reading.head
     title = head.titles.get("price")
     if title is None:
@@ -214,7 +215,7 @@ def _check_currency(
 def _read_prices(
     reading: Reading, sold: dict[int, Product], wishes: Wishes, decimals: int
 ) -> Mapping[int, int]:
-    """Read all prices together: one with a separator says what the others mean."""
+    """Parse all prices together, since one cell can decide the unit of the others."""
     title = reading.head.titles.get("price", "")
     cells = {row: each.price for row, each in sold.items() if each.price != ""}
     is_released = reading.head.source is None and title.lower() == "price"
@@ -244,7 +245,7 @@ def _read_prices(
 
 
 def _meant(sold: Mapping[int, Product], prices: Prices, decimals: int) -> Notice:
-    """Say what whole numbers are taken for, by the first item and the dearest."""
+    """Ask the user to confirm the unit, showing the first and dearest prices."""
     amounts = prices.amounts
     first, dearest = next(iter(amounts)), max(amounts, key=lambda row: amounts[row])
     shift = decimals if prices.are_cents else -decimals

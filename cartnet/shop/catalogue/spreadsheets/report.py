@@ -1,4 +1,4 @@
-"""What was made of a file, and what it changes: for a terminal and for a page."""
+"""The import report, for the terminal and the operator's page."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from cartnet.shop.catalogue.spreadsheets.text import printable
 
 
 class Column(msgspec.Struct, frozen=True):
-    """A column that is used.
+    """A column that was used.
 
-    :ivar field: what it says of an item, such as ``name``.
-    :ivar title: what the file calls it, such as ``Bezeichnung``.
+    :ivar field: the item field that it sets, such as ``name``.
+    :ivar title: its title in the file, such as ``Bezeichnung``.
     """
 
     field: str
@@ -24,9 +24,9 @@ class Column(msgspec.Struct, frozen=True):
 
 
 class Remark(msgspec.Struct, frozen=True):
-    """Why a row is wrong, or was left out.
+    """The reason why a row is invalid or was skipped.
 
-    :ivar row: its number in the spreadsheet; the first is 1.
+    :ivar row: the row's number in the spreadsheet, counting from 1.
     :ivar column: the title of the column at fault, or null for the whole row.
     """
 
@@ -36,9 +36,10 @@ class Remark(msgspec.Struct, frozen=True):
 
 
 class Notice(msgspec.Struct, frozen=True):
-    """What the owner should know before the file counts.
+    """Something that the user should check before importing the file.
 
-    :ivar options: how to say it otherwise: parameters to ask again with.
+    :ivar options: the parameters to repeat the import with, for the other
+        interpretation.
     """
 
     text: str
@@ -46,9 +47,9 @@ class Notice(msgspec.Struct, frozen=True):
 
 
 class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An item that is new, or another than before.
+    """An item that the import adds or changes.
 
-    :ivar price: as the shop writes it, such as ``49.90``.
+    :ivar price: the price in major units, such as ``49.90``.
     :ivar hidden: whether the item is not for sale.
     """
 
@@ -61,19 +62,20 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Report(msgspec.Struct, frozen=True):
-    """What a file says, and what came of it, or would.
+    """How a file was read, and what importing it changed or would change.
 
-    :ivar name: the file's.
-    :ivar format: what it is, such as ``CSV with semicolons`` or ``workbook``.
-    :ivar encoding: of its text, or null where the format knows.
-    :ivar source: the shop software that has exported it, if known.
-    :ivar columns: those that are used.
-    :ivar columns_left_out: the titles of the others.
-    :ivar rows_left_out: the first of them; ``rows_left_out_count`` of all.
-    :ivar errors: the first reasons for which nothing can be imported;
-        ``errors_count`` of all.
-    :ivar items: the first that are new or changed.
-    :ivar imported: whether the file counts now.
+    :ivar name: the name of the file.
+    :ivar format: the file's format, such as ``CSV with semicolons`` or ``workbook``.
+    :ivar encoding: the text encoding, or null for a workbook.
+    :ivar source: the shop software that exported the file, if known.
+    :ivar columns: the columns that were used.
+    :ivar columns_left_out: the titles of the columns that were ignored.
+    :ivar rows_left_out: the first few skipped rows. ``rows_left_out_count`` is the
+        total.
+    :ivar errors: the first few errors, any of which prevents the import.
+        ``errors_count`` is the total.
+    :ivar items: the first few new or changed items.
+    :ivar imported: whether the changes have been applied.
     """
 
     name: str
@@ -105,7 +107,7 @@ def abbreviate(ids: Sequence[str]) -> str:
 
 
 def lines_of(report: Report) -> Iterator[str]:
-    """Return what a terminal shows of a report."""
+    """Yield the lines of a report for the terminal."""
     counts = {
         "new": report.added,
         "changed": report.changed,

@@ -1,4 +1,4 @@
-"""What people have typed, as it stands in spreadsheets and on web pages."""
+"""Text helpers: escaping for spreadsheets, stripping HTML, and quoting in messages."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from typing import Final
 from cartnet.base.limits import SHOWN_CHARACTERS_MAX
 
 _SIGNS: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
-"""What a formula may begin with; a Japanese Excel takes the wide ones, too."""
+"""Characters that start a formula. Japanese Excel also accepts the full-width ones."""
 
 _NUMBER: Final = re.compile(r"(?=.*\d)[\d\s.,:/()'%eE+-]+", re.DOTALL)
-"""What may be read as a number or a date: 0791234567 would lose its zero."""
+"""Text that may be read as a number or a date. 0791234567 would lose its zero."""
 
 _TAG: Final = re.compile(
     r"<(?:/?(?:p|br|div|span|ul|ol|li|b|i|u|strong|em|a|h[1-6]|table|t[rdh]|tbody|img"
@@ -28,23 +28,26 @@ _POINT: Final = re.compile(r"<li\b", re.IGNORECASE)
 
 
 def kept(text: str) -> str:
-    """Return a text so that a spreadsheet takes it for one.
+    """Escape a text so that a spreadsheet does not interpret it.
 
-    An apostrophe in front does that everywhere, and leaves it readable.
+    A leading apostrophe does that in every spreadsheet, and leaves the text readable.
     """
     return f"'{text}" if _is_taken_otherwise(text) else text
 
 
 def typed(cell: str) -> str:
-    """Return what :func:`kept`, or a spreadsheet, has put an apostrophe before."""
+    """Remove the apostrophe that :func:`escape_cell` or a spreadsheet has added."""
     if cell.startswith("'") and _is_taken_otherwise(cell[1:]):
         return cell[1:]
     return cell
 
 
 def _is_taken_otherwise(text: str) -> bool:
-    """Whether a spreadsheet takes it for a formula, a number or a date; or an
-    apostrophe that belongs to it would go with the one in front."""
+    """Return whether a spreadsheet would read a text as a formula, number or date.
+
+    Leading apostrophes are ignored, so that a text that starts with its own is escaped
+    too and survives a round trip.
+    """
     text = text.lstrip("'")
     visible = (
         each
@@ -57,7 +60,7 @@ def _is_taken_otherwise(text: str) -> bool:
 
 
 def without_tags(text: str) -> str:
-    """Return what a web page shows of a description."""
+    """Convert an HTML description to the plain text that a browser would show."""
     if _TAG.search(text) is None:
         return unescape(text) if "&" in text else text
     text = _UNSEEN.sub(" ", text)
@@ -67,26 +70,26 @@ def without_tags(text: str) -> str:
             return "\n- "
         return "\n" if _NEW_LINE.match(tag[0]) else ""
 
-    # Its own line breaks are none on a page.
+    # Line breaks in HTML source are just spaces.
     lines = _TAG.sub(shown, re.sub(r"\s+", " ", text)).splitlines()
     tidy = "\n".join(" ".join(unescape(line).split()) for line in lines)
     return re.sub(r"\n{3,}", "\n\n", tidy).strip()
 
 
 def one_line(text: str) -> str:
-    """Return a name or a label on one line, with single blanks."""
+    """Collapse all whitespace, including line breaks, to single spaces."""
     return " ".join(text.split())
 
 
 def printable(text: str) -> str:
-    """Return a text as it is written, but for what would steer a terminal."""
+    """Escape the characters that could control a terminal."""
     return "".join(
         each if each.isprintable() else f"\\u{ord(each):04x}" for each in text
     )
 
 
 def quoted(value: object) -> str:
-    """Show what stands in a cell, on one line, cut if it is long."""
+    """Quote a cell's value for a message, on one line and truncated if it is long."""
     text = str(value)
     shown = printable(text[:SHOWN_CHARACTERS_MAX])
     return f'"{shown}..."' if len(text) > SHOWN_CHARACTERS_MAX else f'"{shown}"'

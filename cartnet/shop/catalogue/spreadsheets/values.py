@@ -1,4 +1,4 @@
-"""A row's texts -> an item's fields, as the shop takes them."""
+"""Converts a row's texts to an item's fields, and validates them."""
 
 from __future__ import annotations
 
@@ -23,20 +23,21 @@ if TYPE_CHECKING:
 _ADDRESS: Final = re.compile(r"https?://[^\s,|]+(?:,(?!\s|http)[^\s,|]+)*", re.I)
 _UPLOADED: Final = re.compile(r"[0-9a-f]{32}\.[a-z]+")
 _SHORTENED: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
-"""What is left of a long article number that a spreadsheet took for a number."""
+"""A long item id that a spreadsheet has turned into scientific notation."""
 
 _CONTROLS: Final = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")
 
 _EMPTIED: Final = frozenset(
     ("description", "category", "picture", "tax", "group", "option")
 )
-"""What an empty cell takes away, in a file that this shop has written itself."""
+"""The fields that an empty cell clears, in a file that cartnet exported."""
 
 
 class Wrong(ValueError):
-    """A cell says what cannot be; the message is one sentence.
+    """A cell has an invalid value. The message explains why to the user.
 
-    :ivar field: the item's, as :data:`~cartnet.shop.api.arguments.FORMS` has it.
+    :ivar field: the item's field, as a key of
+        :data:`~cartnet.shop.api.arguments.FORMS`.
     """
 
     def __init__(self, field: str, reason: str) -> None:
@@ -45,9 +46,10 @@ class Wrong(ValueError):
 
 
 class Values:
-    """Reads rows.
+    """Converts rows to item fields.
 
-    :ivar changed: the first row of each of the changes that had to be made.
+    :ivar adjustments: for each kind of automatic correction, the first row that needed
+        it.
     """
 
     def __init__(self, head: Head) -> None:
@@ -55,9 +57,9 @@ class Values:
         self.changed: dict[str, int] = {}
 
     def of(self, product: Product) -> dict[str, Any]:
-        """Return what a row says of an item, but for its price and visibility.
+        """Return a row's item fields, except for its price and visibility.
 
-        :raises Wrong: a cell says what cannot be.
+        :raises InvalidCell: if a value is invalid.
         """
         said = product.said
         found: dict[str, Any] = {
@@ -119,7 +121,7 @@ class Values:
         return _CONTROLS.sub(" ", text)
 
     def _category(self, said: Mapping[str, str]) -> str:
-        """Return one category: an item has no more, and the innermost tells most."""
+        """Return the most specific category, since an item can have only one."""
         text = said.get("category", "")
         if not self._head.platform.has_category_lists:
             return text if self._head.is_own else one_line(text)
@@ -131,7 +133,7 @@ class Values:
         return text or one_line(said.get("tags", "").partition(",")[0])
 
     def _picture(self, product: Product) -> str:
-        """Return the first picture; of several an item has one."""
+        """Return the first picture, since an item can have only one."""
         text = product.said.get("own picture") or product.said.get("picture", "")
         if not text or self._head.is_own or _UPLOADED.fullmatch(text):
             return text
@@ -152,7 +154,7 @@ class Values:
 
 
 def _tax(text: str) -> str:
-    """Return a rate in per cent; workbooks have 19 % as 0.19."""
+    """Return a tax rate as a percentage. Workbooks store 19% as 0.19."""
     rate = text.replace("%", "").strip()
     if re.fullmatch(r"0\.[0-9]{1,4}", rate) and "%" not in text:
         return format((Decimal(rate) * 100).normalize(), "f")

@@ -1,4 +1,4 @@
-"""Workbooks of Excel and LibreOffice -> rows of cells."""
+"""Reads Excel and LibreOffice workbooks as rows of cells."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ _ZIP: Final = b"PK\x03\x04"
 _OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
 
 _PLACE: Final = re.compile(rb'<c [^<>]*\br="([A-Z]{1,3})([0-9]{1,7})"[^<>]*(?<!/)>')
-"""Of a cell that has more than a format."""
+"""Matches the reference of a cell that has content, and not just formatting."""
 _DIGITS: Final = ".15g"
-"""As many as Excel shows: 8.59 is stored as 8.5899999999999999."""
+"""Excel shows 15 significant digits, but stores 8.59 as 8.5899999999999999."""
 
 _MIB: Final = 1024**2
 
@@ -34,14 +34,14 @@ _DAMAGED: Final = (
 
 
 def is_workbook(data: bytes) -> bool:
-    """Whether a file is none of text."""
+    """Return whether a file starts like a ZIP or OLE container."""
     return data.startswith((_ZIP, _OLE))
 
 
 def sheets_of(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]]]]:
-    """Return each sheet's name, and its rows with their numbers from 1 on.
+    """Yield each sheet's name, and its rows with their numbers counting from 1.
 
-    :raises Unreadable: it cannot be opened.
+    :raises UnreadableFile: if the workbook cannot be opened.
     """
     if data.startswith(_ZIP):
         _check_size(data)
@@ -81,13 +81,13 @@ def _cell(value: object) -> str | Decimal:
 
 
 def _check_size(data: bytes) -> None:
-    """Refuse what takes far more memory than its file.
+    """Reject a workbook that would need far more memory than its file size.
 
-    A sheet takes as much as the rectangle that its cells span: a single one that
-    somebody has left at the lower right corner makes it 17 thousand million.
+    A sheet needs memory for the whole rectangle that its cells span. One stray cell in
+    the bottom right corner makes that 17 billion cells.
 
-    This check gives the usual accidents a precise message. It does not find every
-    such file, so callers also limit the memory of the process that reads.
+    This check gives the usual accidents a precise message. It does not find every such
+    file, so callers also limit the memory of the process that reads.
     """
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as parts:
@@ -122,7 +122,7 @@ def _check_cells(rows: int, columns: int) -> None:
 
 
 def _number(column: bytes) -> int:
-    """Return the number of a column, of letters such as AB."""
+    """Convert column letters such as AB to a column number."""
     number = 0
     for letter in column:
         number = 26 * number + int(letter) - 64

@@ -1,4 +1,4 @@
-"""The catalogue as a CSV file, which comes in again without loss."""
+"""Exports the catalogue as a CSV file that can be imported again without loss."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")
 
 _BYTE_ORDER_MARK: Final = "\ufeff"
-"""Spreadsheets know UTF-8 by it."""
+"""Spreadsheets need this to recognise UTF-8."""
 
 
 def rows_of(
@@ -25,10 +25,10 @@ def rows_of(
     separator: str = ",",
     decimal: str = ".",
 ) -> bytes:
-    """Return a row for each item, below the names of the columns."""
+    """Return a CSV file with a header row and one row for each item."""
     text = io.StringIO()
     text.write(_BYTE_ORDER_MARK)
-    # Quoted, a blank in front of a name stays.
+    # Quoting every cell preserves leading spaces.
     writer = csv.writer(
         text, delimiter=separator, lineterminator="\r\n", quoting=csv.QUOTE_ALL
     )

@@ -1,4 +1,4 @@
-"""Files as people, spreadsheets and shops save them."""
+"""Builds and reads CSV files and workbooks for the import tests."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _ODF = "urn:oasis:names:tc:opendocument:xmlns"
 
 
 def items(data: bytes | str, wishes: Wishes | None = None) -> list[StagedItem]:
-    """Read a file in which nothing is wrong."""
+    """Read a file, assert that it has no errors, and return its items."""
     found = reading(data, wishes)
     assert not found.errors.count, found.errors.first
     return list(found.items.values())
@@ -42,7 +42,11 @@ def table(rows: Cells, separator: str = ",") -> str:
 
 
 def excel(rows: Cells, *, above: int = 0, sheets: int = 1, more: str = "") -> bytes:
-    """A workbook; its last sheet has the rows, below some empty ones, and ``more``."""
+    """Build an Excel workbook whose last sheet contains ``rows``.
+
+    :param above: the number of empty rows before them.
+    :param more: raw XML to append to the sheet.
+    """
     lines = []
     for number, row in enumerate(rows, above + 1):
         cells = "".join(
@@ -91,7 +95,7 @@ def excel(rows: Cells, *, above: int = 0, sheets: int = 1, more: str = "") -> by
 
 
 def libreoffice(rows: Cells, *, more: str = "") -> bytes:
-    """The same as LibreOffice saves it."""
+    """Build a LibreOffice workbook that contains ``rows`` and the raw XML ``more``."""
     lines = "".join(
         "<table:table-row>"
         + "".join(

@@ -1,4 +1,4 @@
-"""Price lists and workbooks: whatever has written them, the same items come of them."""
+"""Price lists and workbooks give the same items, whichever program wrote them."""
 
 from __future__ import annotations
 
@@ -50,8 +50,6 @@ def said(found: list[StagedItem]) -> list[tuple[object, ...]]:
 
 
 class ReadingTests(SynchronousTestCase):
-    """What a file says, and what is wrong with it."""
-
     def refusal(self, data: bytes | str, wishes: Wishes | None = None) -> str:
         with self.assertRaises(Unreadable) as raised:
             reading(data, wishes)
@@ -78,7 +76,7 @@ class ReadingTests(SynchronousTestCase):
         end: str,
         trailing: bool,
     ) -> None:
-        """Encoding, separators, titles and letter case change nothing."""
+        """Encoding, separators, column titles and letter case make no difference."""
         thousands = "." if decimal == "," else ","
         rows = [
             *above,
@@ -98,7 +96,7 @@ class ReadingTests(SynchronousTestCase):
         self.assertEqual(found.table.encoding, ENCODINGS[encoding])
 
     def test_code_pages(self) -> None:
-        """Other languages' code pages are told apart by what stands in them."""
+        """Non-Western code pages are detected from the file's contents."""
         for encoding, name in (
             ("cp1250", "Příšerně žluťoučký kůň"),
             ("cp1251", "Большая кружка с крышкой"),
@@ -110,7 +108,7 @@ class ReadingTests(SynchronousTestCase):
             self.assertEqual(found[3].name, f"{name} 3", encoding)
 
     def test_workbooks(self) -> None:
-        """A workbook's numbers are numbers: no separator is looked for in them."""
+        """Numeric cells are used as they are, without guessing at separators."""
         rows = [
             ["Artikelnummer", "Name", "Preis", "Bestand"],
             [Decimal(1042), "Mug", Decimal("1.279"), Decimal(3)],
@@ -125,7 +123,7 @@ class ReadingTests(SynchronousTestCase):
         self.assertEqual(wrong.errors.first[0].row, 5)
 
     def test_columns_by_hand(self) -> None:
-        """A column is what the owner says, and an empty one is left out."""
+        """A column map overrides the titles, and an empty title skips a field."""
         text = "Nr,Ware,VK neu,stock,id\n1,Mug,8.59,5,x\n"
         wishes = Wishes(columns_of("name=Ware, price=VK neu,id=nr,stock="))
 
@@ -141,8 +139,7 @@ class ReadingTests(SynchronousTestCase):
                 reading(text, Wishes(columns_of(wrong)))
 
     def test_prices(self) -> None:
-        """Whole numbers named price are cents, but the owner is told what that means;
-        any separator makes a column money."""
+        """Integers under ``price`` are cents, unless another cell has decimals."""
 
         def prices(
             *column: str, title: str = "price", **wishes: object
@@ -173,7 +170,7 @@ class ReadingTests(SynchronousTestCase):
         self.assertIn('"41.322314"', self.found.notices[0].text)
 
     def test_every_wrong_cell_is_named(self) -> None:
-        """All that is wrong is said at once, by row and column, as it is written."""
+        """All errors are reported together, each with its row, column and value."""
         found = reading(
             "id,Name,price,stock\n"
             "A,Apples,cheap,5\n"
@@ -217,7 +214,7 @@ class ReadingTests(SynchronousTestCase):
         )
 
     def test_rows_left_out(self) -> None:
-        """What is no item is left out, and named."""
+        """Rows that are not items are skipped and listed."""
         found = reading(
             "id,name,price,stock\nLamps,,,\nA,Desk Lamp,5,1\nid,name,price,stock\n"
             "Total,,5,1\n"
@@ -230,7 +227,7 @@ class ReadingTests(SynchronousTestCase):
         self.assertEqual(len(many.left_out.first), IMPORT_ERRORS_SHOWN_MAX)
 
     def test_no_catalogue(self) -> None:
-        """What is no catalogue is refused in a sentence that says why."""
+        """A file that is not a catalogue is rejected with the reason."""
         for data, why in (
             ("", "empty"),
             ("\0" * 512, "empty"),
@@ -246,8 +243,7 @@ class ReadingTests(SynchronousTestCase):
             self.assertRegex(self.refusal(data), why)
 
     def test_stray_cell(self) -> None:
-        """What stands far from a workbook's table would take the memory of all between;
-        what is only coloured takes none."""
+        """A distant cell is an error if it has a value, but not if only formatted."""
         rows = [["id", "name", "price"], ["A", "B", Decimal(1)]]
         far = '<row r="1000000"><c r="XFD1000000" s="1"{}</row>'
 
@@ -256,7 +252,7 @@ class ReadingTests(SynchronousTestCase):
         self.assertIn("reaches over 1000000 rows and 16384 columns", refused)
 
     def test_many(self) -> None:
-        """A full catalogue is read; of a larger one no more than that."""
+        """A catalogue of the maximum size is read, and a larger one is rejected."""
         names = ("สบู่ก้อนกลิ่นมะลิสูตรอ่อนโยน", "Большая кружка с крышкой", "陶瓷馬克杯 藍色")
         rows = [f"i{n},{names[n % 3]} {n},{n}.50,5" for n in range(CATALOGUE_ITEMS_MAX)]
         text = "\n".join(["id,name,price,stock", *rows])
@@ -265,7 +261,7 @@ class ReadingTests(SynchronousTestCase):
 
 
 def is_read_or_refused(data: bytes) -> bool:
-    """Any other exception is a bug."""
+    """Read a file, and let any exception but ``UnreadableFile`` fail the test."""
     try:
         return bool(read(data, Wishes(), 2).head.places)
     except Unreadable as refused:
@@ -276,13 +272,11 @@ def is_read_or_refused(data: bytes) -> bool:
     st.binary(max_size=400), st.sampled_from([b"", b"id,name,price\n", b"PK\x03\x04"])
 )
 def test_garbage(data: bytes, head: bytes) -> None:
-    """Whatever a file holds, it is read or refused."""
     assert is_read_or_refused(head + data)
 
 
 @given(st.data())
 def test_damaged(data: st.DataObject) -> None:
-    """So is one that was cut off or altered on its way."""
     rows = [["id", "name", "price"], ["A", "Größe", Decimal(1)]]
     text = table([[str(cell) for cell in row] for row in rows])
     whole = data.draw(st.sampled_from([excel(rows), libreoffice(rows), text.encode()]))
@@ -293,7 +287,6 @@ def test_damaged(data: st.DataObject) -> None:
 
 
 def test_examples() -> None:
-    """The catalogue that comes with cartnet is read as it always was."""
     path = Path(__file__).parents[4] / "examples" / "catalogue.csv"
     found = items(path.read_bytes())
     assert said(found)[:1] == [("mug-stoneware", "Stoneware Mug", 859, 120)]

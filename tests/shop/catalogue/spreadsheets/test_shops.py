@@ -1,5 +1,4 @@
-"""Files as shops have them, each with what is right: price lists, and what other shops'
-software exports."""
+"""Realistic price lists and platform exports, each with its expected items."""
 
 from __future__ import annotations
 
@@ -72,7 +71,7 @@ PRICE_LISTS = {
 
 @pytest.mark.parametrize("case", PRICE_LISTS)
 def test_price_lists(case: str) -> None:
-    """Each is read as its owner means it; None: it is refused with the cause."""
+    """Each list gives its expected items, or an error where None is expected."""
     text, expected = PRICE_LISTS[case]
     found = reading(text)
     if expected is None:
@@ -88,7 +87,7 @@ def exported(name: str) -> Reading:
 
 
 def test_shopify() -> None:
-    """Variants have a price and a stock of their own, and share a page."""
+    """Variants have their own price and stock, and share a product page."""
     found = exported("shopify")
 
     small, medium, card = found.items.values()
@@ -109,8 +108,7 @@ def test_shopify() -> None:
 
 
 def test_woocommerce() -> None:
-    """What only heads its variants is left out, and gives them what they lack. An
-    address that browsers do not show is kept, and said to be one."""
+    """Parent rows are skipped but inherited from, and http:// pictures get a notice."""
     found = exported("woocommerce")
 
     small, large, pot = found.items.values()
@@ -130,7 +128,7 @@ def test_woocommerce() -> None:
 
 
 def test_prestashop() -> None:
-    """Prices without tax are said to be such."""
+    """Prices without tax get a notice."""
     found = exported("prestashop")
 
     desk, floor = found.items.values()
@@ -149,7 +147,7 @@ def test_prestashop() -> None:
 
 
 def test_odoo() -> None:
-    """Where the article number is empty Odoo's own stands for it."""
+    """An empty internal reference falls back to Odoo's own id."""
     chair, assembly = exported("odoo").items.values()
     assert chair == Item("CH 1042/b", "Oak Chair", 8999)
     assert assembly == Item(
@@ -159,7 +157,7 @@ def test_odoo() -> None:
 
 @pytest.mark.parametrize("path", sorted(EXPORTS.iterdir()), ids=lambda path: path.stem)
 def test_there_and_back(path: Path) -> None:
-    """A catalogue that came from elsewhere comes out as a file that changes nothing."""
+    """Exporting an imported catalogue and importing it again changes nothing."""
     planned = plan(exported(path.stem), [], None, 2)
     known = [
         DescribedItem(
@@ -181,7 +179,7 @@ def test_there_and_back(path: Path) -> None:
 
 
 def test_only_what_differs() -> None:
-    """What is sold while a price list comes in stays sold."""
+    """An unchanged stock is not sent, so sales during the import are not undone."""
     known = [DescribedItem("mug", "Mug", 500, 10)]
     planned = plan(reading("id,name,price,stock\nmug,Mug,6.00,10\n"), known, None, 2)
     assert planned.items == [Item("mug", price=600)]
