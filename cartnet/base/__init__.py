@@ -3,11 +3,12 @@
 Read in this order::
 
     errors.py       the error codes of all interfaces
-    versions.py     the versions of files, tables and messages
-    limits.py       size and time limits
+    versions.py     the format versions of files, tables and messages
+    limits.py       size and time limits that several modules share
     environment.py  interfaces to the clock, randomness, network, disk and threads
     resources.py    finds the files that ship with the package
-    timeouts.py     timeouts, pauses and backoff on an injected clock
-    quoting.py      makes untrusted text safe for messages and logs
+    timeouts.py     timeouts, sleeps and backoff on an injected clock
+    escapes.py      makes untrusted text safe for messages and logs
+    currencies.py   the decimals of each currency, and amount formatting
     logs/           log files, the audit log and terminal output
 """

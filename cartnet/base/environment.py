@@ -1,8 +1,8 @@
-"""What every part is handed from outside: time, chance, network, disk and threads.
+"""Interfaces to the clock, randomness, network, disk and threads.
 
-The product's implementations are made in one place
-(:mod:`cartnet.server.system_environment`), the simulator's in another; nothing else
-reaches for a clock, a random number or a socket.
+Production code gets its implementations from :mod:`cartnet.server.system_environment`,
+and the simulator supplies its own. No other module accesses a clock, a random number
+generator or a socket directly.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Cursor(Protocol):
-    """As much of a DB-API cursor as machines and journals use."""
+    """The subset of a DB-API cursor that state machines and storage use."""
 
     def execute(self, sql: str, parameters: Any = ..., /) -> Any: ...
 
@@ -37,8 +37,7 @@ class Cursor(Protocol):
 
 
 class Connection(Protocol):
-    """As much of a DB-API connection (autocommit, as SQLite's driver gives it) as
-    storage uses."""
+    """The subset of a DB-API connection that storage uses, in autocommit mode."""
 
     def cursor(self) -> Any: ...
 
@@ -52,36 +51,36 @@ class Connection(Protocol):
 
 
 class Worker(Protocol):
-    """One connection to one file and one thread that uses it, job after job."""
+    """A thread that runs jobs in order on its own database connection."""
 
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         """Call ``job(connection)`` in the thread; fire with its result or failure."""
 
     def interrupt(self) -> None:
-        """Make the statement in hand fail; nothing happens where there is none."""
+        """Interrupt the running SQL statement, if there is one."""
 
     def close(self) -> Deferred[None]:
-        """Finish the job in hand, close the connection, end the thread, then fire."""
+        """Finish the running job, close the connection and stop the thread."""
 
 
 class Disk(Protocol):
     """Opens SQLite files."""
 
     def open(self, path: Path, *, read_only: bool) -> Worker:
-        """Open the file ``path`` (made where missing, unless ``read_only``)."""
+        """Open the database at ``path``, creating it unless ``read_only`` is set."""
 
     def mark(self, path: Path, epoch: int) -> None:
-        """Called by a worker's thread: sync a mark beside the file ``path``."""
+        """Durably write the join marker of ``path``. Call it in a worker thread."""
 
     def marked(self, path: Path) -> int | None:
-        """Likewise: read the epoch of that mark, None without one."""
+        """Return the epoch in the join marker of ``path``, or None if it has none."""
 
     def rest(self) -> None:
-        """Called by a worker's thread in a long job: let the others get on."""
+        """Pause a long job in a worker thread, so that other threads can run."""
 
 
 class Stopwatch(Protocol):
-    """Counts seconds from some moment on; nobody can set it."""
+    """A monotonic clock that counts seconds from an arbitrary origin."""
 
     def seconds(self) -> float: ...
 
@@ -95,31 +94,31 @@ class Network(Protocol):
 
 
 class Edge(Protocol):
-    """How a port answers those who come with TLS.
+    """The server-side TLS settings of a process's ports.
 
-    :ivar required: whether other machines have to.
+    :ivar required: whether connections from other machines must use TLS.
     """
 
     required: bool
 
     def of_port(self) -> Any:
-        """The options of a connection, as Twisted's ``startTLS`` takes them."""
+        """Return the options to pass to Twisted's ``startTLS`` for a connection."""
 
 
 @dataclass(frozen=True)
 class Seams:
-    """One process's (or one simulated host's) outside world.
+    """The injected dependencies of one process or one simulated host.
 
-    :ivar clock: monotonic time and timers, in seconds; it may stand still while the
-        machine sleeps.
-    :ivar uptime: counts those seconds, too.
-    :ivar wall: Unix time in seconds, which may jump.
-    :ivar crowded: whether the process has so many descriptors that the rest is kept
-        for the cluster's own connections and files, and for the admin line.
-    :ivar random: for jitter and choices; seeded in the simulator.
-    :ivar token_bytes: ``n`` bytes nobody can guess.
-    :ivar in_thread: calls a function that computes for long off the reactor.
-    :ivar edge: of this one's ports, where they take TLS.
+    :ivar clock: monotonic time in seconds, and timers. It may stop while the machine is
+        suspended.
+    :ivar uptime: a monotonic clock that keeps running during suspension.
+    :ivar wall: returns Unix time in seconds, which may jump.
+    :ivar is_low_on_descriptors: returns whether the only free file descriptors are
+        those reserved for cluster connections, files and the admin port.
+    :ivar random: the source of jitter and random choices; seeded in the simulator.
+    :ivar token_bytes: returns ``n`` cryptographically secure random bytes.
+    :ivar in_thread: runs a CPU-intensive function outside the reactor thread.
+    :ivar server_tls: the TLS settings of this process's ports, or None without TLS.
     """
 
     clock: IReactorTime

@@ -29,20 +29,20 @@ Code = Literal[
 CODES: Final[frozenset[str]] = frozenset(get_args(Code))
 
 OUTCOME_UNKNOWN: Final[frozenset[str]] = frozenset({"timeout", "internal"})
-"""Codes after which the request may have been done; every other one means not done."""
+"""The codes after which a request may have taken effect. Any other means it did not."""
 
 
 SINCE: Final[dict[str, int]] = {"cart_changed": 3}
-"""The codes that release 0.1.0 does not know, each with the first version that does."""
+"""The format version that introduced each code that release 0.1.0 does not know."""
 
 
 class Refused(Exception):
-    """A request's answer is an error.
+    """An error response to a request.
 
     :ivar code: one of :data:`CODES`.
-    :ivar message: one sentence for a person: what was wrong and what would be right.
-    :ivar details: what a program needs to go on, JSON-encodable (``leader``,
-        ``shortages``, ``total``, ``lines``, ``retry_after``), or empty.
+    :ivar message: a sentence for people, saying what is wrong and how to fix it.
+    :ivar details: JSON-encodable data for programs, such as ``leader``, ``shortages``,
+        ``total``, ``lines`` or ``retry_after``. May be empty.
     """
 
     def __init__(
@@ -54,9 +54,10 @@ class Refused(Exception):
         self.details: dict[str, Any] = details or {}
 
     def told_to(self, version: int) -> Refused:
-        """Return it as a process can take it that speaks ``version``.
+        """Return this error with a code that a peer at format ``version`` knows.
 
-        A code that it does not know would be ``internal`` to it, hence perhaps done.
+        The peer would treat an unknown code as ``internal``, and so conclude that the
+        request may have taken effect.
         """
         if SINCE.get(self.code, 0) <= version:
             return self

@@ -1,6 +1,7 @@
-"""Every bound: its name, its unit, and what happens at it.
+"""Size, count and time limits that several modules share.
 
-Kept in one file so that their relations can be read, and are asserted, together.
+A name gives the unit and ends in ``_MAX`` or ``_MIN`` if the value is a bound. The
+assertions at the end of the file check how the limits relate to each other.
 """
 
 from __future__ import annotations
@@ -10,924 +11,1252 @@ from typing import Final
 # --- Lines (replica ports) -----------------------------------------------------------
 
 LINE_BYTES_MAX: Final = 1024 * 1024
-"""A longer line loses the framing: one error line, then the connection closes."""
+"""The longest line of the JSON protocol. A longer one gets an error and closes the
+connection.
+"""
 
 STRANGER_LINE_BYTES_MAX: Final = 64 * 1024
-"""The same, as long as a connection has neither a login nor a proof."""
+"""The longest line on a connection that has neither logged in nor passed the peer
+handshake.
+"""
 
 UNFINISHED_BYTES_PER_ADDRESS_MAX: Final = 8 * 1024 * 1024
-"""With more in the unfinished lines of one address, the longest of them ends its
-connection; those of proven processes do not count."""
+"""The bytes buffered in incomplete lines from one client address. Beyond this, the
+connection with the longest line is closed. Authenticated peers are exempt.
+"""
 
 JSON_DEPTH_MAX: Final = 32
-"""Deeper JSON is ``bad_request``."""
+"""The deepest JSON nesting in a request. Deeper nesting is a ``bad_request``."""
 
 JSON_SIGNS_MAX: Final = 2_000
-"""More quotes, commas and brackets in one line or body than any request needs are
-``bad_request``."""
+"""The most quotes, commas and brackets in one request. More are a ``bad_request``."""
 
 INTEGER_MAX: Final = 2**53
-"""Integers beyond plus or minus this are ``bad_request``."""
+"""The largest magnitude of an integer in a request, so that browsers represent it
+exactly. A larger one is a ``bad_request``.
+"""
 
 REQUEST_ID_CHARACTERS_MAX: Final = 64
+"""The longest request id. A longer one is a ``bad_request``."""
+
 CALL_CHARACTERS_MAX: Final = 64
+"""The longest call name in a request. A longer one is a ``bad_request``."""
+
 SESSION_CHARACTERS_MAX: Final = 256
+"""The longest session token in a request. A longer one is a ``bad_request``."""
+
 ORDER_ID_CHARACTERS_MAX: Final = 128
-"""Longer ones in a request are ``bad_request``."""
+"""The longest order id in a request. A longer one is a ``bad_request``."""
 
 SHOWN_CHARACTERS_MAX: Final = 60
-"""Of what a stranger sent, an error message or a log line shows no more."""
+"""The most characters of untrusted input that an error message or log line quotes."""
 
 HELLO_STRING_CHARACTERS_MAX: Final = 256
+"""The longest string in a handshake."""
+
 HELLO_MEMBERS_MAX: Final = 64
-"""A hello with longer strings, or that speaks of more members, is refused."""
+"""The most group members that a handshake may list."""
 
 ANSWER_BACKSTOP_SECONDS: Final = 0.7
-"""A request without an answer this long after the request timeout gets ``timeout``."""
+"""The grace period after the request timeout. A request that is still unanswered then
+fails with ``timeout``.
+"""
 
 IDLE_SECONDS_MAX: Final = 600.0
-"""A client connection silent for longer is closed."""
+"""A client connection is closed after it has been idle for this long."""
 
 UNFINISHED_LINE_SECONDS_MAX: Final = 10.0
-"""A connection whose line is unfinished for longer is closed."""
+"""A connection is closed if a line takes longer than this to arrive in full."""
 
 BACKLOG_CONNECTIONS_MAX: Final = 512
-"""Connections that the kernel keeps until they are taken; more are refused by it."""
+"""The listen backlog: connections that the kernel queues until they are accepted."""
 
 CHALLENGE_BYTES: Final = 16
+"""The length of the random challenge in a handshake."""
 
 LISTENER_SWEEP_SECONDS: Final = 0.25
-"""Between two looks at the ages of connections, lines and requests."""
+"""The interval between checks for expired connections, lines and requests."""
 
 HELLO_SECONDS_MAX: Final = 5.0
-"""A handshake that is not complete by then is closed."""
+"""A connection is closed if its handshake takes longer than this."""
 
 CONNECTIONS_PER_ADDRESS_MAX: Final = 256
-"""More from one peer address are closed at once; loopback is spared."""
+"""The most connections to one port from one client address. Further ones are closed at
+once. Loopback is exempt.
+"""
 
 CONNECTIONS_MAX: Final = 4_000
-"""With more on one listener its oldest stranger is cut off, or else the new one."""
+"""The most connections to one port. A further one replaces the oldest unauthenticated
+connection, or is closed if there is none.
+"""
 
 DESCRIPTORS_KEPT: Final = 256
+"""The number of file descriptors reserved for cluster connections, files and the admin
+port.
+"""
+
 DESCRIPTORS_SHARE_KEPT: Final = 0.25
-"""Of the descriptors that a process may have the last ones, and no larger share, are
-for the cluster's own connections and files, and for the admin line."""
+"""The largest share of the process's file descriptors that may be reserved."""
 
 STRANGERS_WHEN_CROWDED: Final = 16
-"""Once only those are left, a port that has so many strangers lets a new one in for the
-oldest."""
+"""When only reserved file descriptors are left, a port with this many unauthenticated
+connections closes the oldest one for each new one.
+"""
 
 REQUESTS_PER_CONNECTION_MAX: Final = 1_024
-"""More in flight on one connection are ``overloaded``."""
+"""The most requests in flight on one connection. Further ones get ``overloaded``."""
 
 REQUESTS_PER_REPLICA_MAX: Final = 8_192
-"""More in flight in one replica are ``overloaded``."""
+"""The most requests in flight on one replica. Further ones get ``overloaded``."""
 
 CLOSE_SECONDS_MAX: Final = 1.0
-"""A connection that is to close and does not take what is left is cut off."""
+"""A closing connection is aborted if its peer does not read the remaining data within
+this time.
+"""
 
 REFUSALS_REMEMBERED_MAX: Final = 1_000
-"""Of so many who were turned away the last reason is known, so that it is logged once;
-the oldest are forgotten first."""
+"""The number of rejected peers whose last rejection reason is remembered, so that each
+reason is logged once. The oldest are evicted first.
+"""
 
 SEND_BUFFER_TRUSTED_BYTES_MAX: Final = 64 * 1024 * 1024
-"""Another process's connection carries many users' answers: more may pile up unread."""
+"""The most unsent bytes on a connection from another cartnet process. This is larger
+than for a client, because the connection carries many users' responses.
+"""
 
 ANSWERS_BYTES_MAX: Final = 4 * 1024 * 1024
-"""What the answers to a client's requests in hand may come to, by what is known of
-such answers; its next requests wait, so that nobody who reads is cut off for asking."""
+"""The estimated total size of the responses to one client's in-flight requests. Beyond
+this, further requests wait, so that a client that reads its responses never overflows
+its send buffer.
+"""
 
 GATHERED_BYTES_MAX: Final = 64 * 1024
-"""More for one socket does not wait for the end of the reactor's turn."""
+"""Writes to a socket are batched until the end of the reactor iteration, or until the
+batch exceeds this size.
+"""
 
 SEND_BUFFER_BYTES_MAX: Final = 8 * 1024 * 1024
-"""A client that lets more pile up unread is closed; a peer's messages are dropped."""
+"""The most unsent bytes on one connection. Beyond this a client is disconnected, and
+messages to a peer are dropped.
+"""
 
 # --- The shop ------------------------------------------------------------------------
 
 USERNAME_CHARACTERS_MAX: Final = 64
+"""The longest username."""
+
 PASSWORD_CHARACTERS_MIN: Final = 8
 PASSWORD_CHARACTERS_MAX: Final = 128
+"""The shortest and the longest password."""
+
 ITEM_ID_CHARACTERS_MAX: Final = 64
+"""The longest item id."""
+
 ITEM_NAME_CHARACTERS_MAX: Final = 100
+"""The longest item name."""
+
 DESCRIPTION_CHARACTERS_MAX: Final = 5_000
+"""The longest item description."""
+
 CATEGORY_CHARACTERS_MAX: Final = 100
+"""The longest category name."""
+
 PICTURE_CHARACTERS_MAX: Final = 500
+"""The longest URL or file name of an item's picture."""
+
 KEY_CHARACTERS_MAX: Final = 64
+"""The longest idempotency key."""
+
 QUANTITY_MAX: Final = 1_000_000
+"""The most units of one item in a cart."""
+
 STOCK_MAX: Final = 1_000_000_000
+"""The most units of one item in stock."""
+
 PRICE_MAX: Final = 90_000_000
+"""The highest price, in the currency's smallest unit."""
+
 CATALOGUE_ITEMS_MAX: Final = 4_000
+"""The most items in the catalogue."""
+
 CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
-"""What all items come to in one line, without their descriptions; a catalogue that is
-longer is ``too_large``."""
+"""The encoded size of the whole catalogue without descriptions, which must fit in one
+line. A larger catalogue is ``too_large``.
+"""
 
 STAGED_ITEMS_MAX: Final = 100
-"""Items in one part of a catalogue that is to count as a whole."""
+"""The most items in one part of a staged catalogue import."""
 
 STAGED_SECONDS_MAX: Final = 3600
-"""Such a catalogue is forgotten that has not counted by then."""
+"""A staged catalogue import is discarded if it is not committed within this time."""
 
 CART_LINES_MAX: Final = 100
+"""The most distinct items in a cart."""
+
 ORDERS_PER_PAGE_MAX: Final = 1_000
+"""The most orders in one page of results."""
+
 ORDERS_PER_PAGE_DEFAULT: Final = 100
+"""The default number of orders in one page of results."""
+
 ORDERS_PER_SHEET_PAGE: Final = 250
-"""Orders that are in memory at once while many are sent as a file."""
+"""The number of orders that an export holds in memory at once."""
 
 SHEET_PATIENCE_SECONDS: Final = 60.0
+"""An export that has started is aborted if a group has no leader for this long."""
+
 SHEET_RETRY_SECONDS: Final = 0.5
-"""Such a file, once begun, waits so long for a group without a leader, and asks again
-after such pauses; then it is cut off."""
+"""The delay between an export's retries while a group has no leader."""
 
 CONTACT_CHARACTERS_MAX: Final = 200
+"""The longest one-line contact detail, such as a customer's name."""
+
 ADDRESS_CHARACTERS_MAX: Final = 500
+"""The longest postal address."""
+
 NOTE_CHARACTERS_MAX: Final = 500
+"""The longest note on an order."""
+
 PAYMENT_MINUTES_DEFAULT: Final = 30
+"""The default time allowed for paying an order."""
+
 PAYMENT_MINUTES_MAX: Final = 366 * 24 * 60
+"""The longest configurable time for paying an order."""
+
 TAX_MAX: Final = 99
+"""The largest whole part of a tax rate, in per cent."""
+
 TOKEN_DAYS_DEFAULT: Final = 365
+"""The default lifetime of an API token."""
+
 TOKEN_DAYS_MAX: Final = 3_650
+"""The longest lifetime of an API token."""
 
 ORDER_CHANGES_MAX: Final = 100
-"""More are ``too_large``, but for payments and a cancellation."""
+"""The most changes to one order. Further ones are ``too_large``, except for payments
+and a cancellation.
+"""
 
 WORKBOOK_SECONDS_MAX: Final = 60.0
-"""A workbook that takes longer to read is refused."""
+"""A workbook is rejected if reading it takes longer than this."""
 
 HTTP_UPLOADS_PER_ADDRESS_MAX: Final = 2
-"""Files that one address brings at once; loopback is spared."""
+"""The most concurrent uploads from one client address. Loopback is exempt."""
 
 REVISIONS_BEHIND_MAX: Final = 500_000_000
-"""Whoever knows the inventory at a revision that is older gets it whole."""
+"""A client that is more than this many revisions behind gets the whole catalogue
+instead of the changes.
+"""
 
 ENTRIES_LOST_MAX: Final = 2 * REVISIONS_BEHIND_MAX
-"""So many entries a group may have written that a restore or recovery loses."""
+"""The most log entries that a restore or recovery is assumed to lose. The log skips
+this many indexes, so that none is reused.
+"""
 
 ENTRIES_A_SECOND_MAX: Final = 100_000
-"""No log grows faster. Times Unix time it has 15 digits until the year 2286."""
+"""An upper bound on how fast a log grows. Multiplied by Unix time, it gives an index
+that no earlier log has reached, and that has 15 digits until the year 2286.
+"""
 
 ORDER_NUMBERS_SKIPPED_MIN: Final = 1_000
-"""So many a restore or recovery leaves out, however short the lost time was."""
+"""The fewest order numbers that a restore or recovery skips, however little time was
+lost.
+"""
 
 ORDERS_A_DAY_MAX: Final = 100_000
-"""So many may have been placed and lost, each day."""
+"""The number of orders assumed to be lost per day, when a restore or recovery skips
+order numbers.
+"""
 
 STAFF_MAX: Final = 100
-"""People whom the operator gives rights; one more is ``too_large``."""
+"""The most staff accounts. Adding another is ``too_large``."""
 
 RESET_SECONDS_MAX: Final = 3600
-"""For so long a link that was mailed sets a new password."""
+"""The lifetime of a password reset link."""
 
 RESETS_PER_USER_MAX: Final = 10
-"""Such links of one account that stand at once; one more ends the oldest."""
+"""The most valid password reset links per account. A new one revokes the oldest."""
 
 RESET_MAILS_PER_HOUR_MAX: Final = 5
-"""More that anybody asks for are not sent to one account."""
+"""The most password reset mails sent to one account per hour."""
 
 RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
-"""More from one address are ``rate_limited``; loopback is spared."""
+"""The most password reset requests per minute from one client address. Further ones are
+``rate_limited``. Loopback is exempt.
+"""
 
 RESET_MAIL_SECONDS_MAX: Final = 1800.0
-"""For so long it is tried to hand such a mail to the server."""
+"""Delivery of a password reset mail is retried for this long."""
 
 RESET_MAILS_WAITING_MAX: Final = 1_000
-"""More that wait for the server at once are left out."""
+"""The most password reset mails queued for delivery. Further ones are dropped."""
 
 ORDERS_FORGOTTEN_AT_ONCE_MAX: Final = 256
-"""Of so many orders one log entry forgets the person, who is deleted."""
+"""The most orders that one log entry anonymises after an account is deleted."""
 
 ORDER_UNDER_WAY_SECONDS_MAX: Final = 90 * 24 * 3600
-"""An order that was placed longer ago keeps nobody from deleting their account, though
-the shop has not said that it was sent."""
+"""An open order blocks the deletion of its account for this long after it was placed.
+"""
 
 TOKENS_MAX: Final = 100
-"""Programs that the operator lets in; one more is ``too_large``."""
+"""The most API tokens. Creating another is ``too_large``."""
 
 KEYS_PER_USER_MAX: Final = 1_000
-"""Older keys are forgotten first."""
+"""The most idempotency keys remembered per user. The oldest are evicted first."""
 
 KEY_SECONDS_MAX: Final = 24 * 3600
-"""A key older than this (log time) is forgotten."""
+"""An idempotency key expires after this long, in log time."""
 
 SESSION_SECONDS_MAX: Final = 30 * 24 * 3600
-"""A session ends this long after its login (log time)."""
+"""A session expires this long after login, in log time."""
 
 SESSION_LEAD_SHARE: Final = 0.1
-"""A session may be idle for so much longer than the shop says: the log hears of its use
-once in that time."""
+"""The share of the idle timeout by which a session may outlive it. This lets a
+session's use be written to the log only once in that period.
+"""
 
 SESSIONS_REMEMBERED_MAX: Final = 20_000
-"""Of so many a port knows whose they are, and a leader when they were used; of others
-that is read again."""
+"""The most sessions in each in-memory cache, such as that of their users or of their
+last use. Other sessions are read from the tables again.
+"""
 
 CALLS_PER_MINUTE_MAX: Final = 6_000
-"""The highest limit that a shop can give an address or an account."""
+"""The highest rate limit that can be configured for a client address or an account."""
 
 CALLERS_COUNTED_MAX: Final = 4_096
-"""Addresses or accounts that one limit counts for; the longest silent are forgotten."""
+"""The most client addresses or accounts that one rate limit tracks. The least recently
+seen are evicted first.
+"""
 
 SESSIONS_PER_USER_MAX: Final = 100
-"""One more login ends the oldest session."""
+"""The most sessions per user. A further login ends the oldest session."""
 
 KEYS_FORGOTTEN_AT_ONCE_MAX: Final = 4_096
+"""The most expired idempotency keys that one log entry deletes, at most once per second
+of log time. The rest already count as expired and are deleted later.
+"""
+
 SESSIONS_ENDED_AT_ONCE_MAX: Final = 256
-"""Rows too old that one log entry drops, at most once a second of log time; the rest
-wait for the next, and count as gone."""
+"""The most expired sessions that one log entry deletes, at most once per second of log
+time. The rest already count as expired and are deleted later.
+"""
 
 ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
-"""As many orders as fit are on a page; the rest are on the next."""
+"""The encoded size of one page of orders. Orders that do not fit go on the next page.
+"""
 
 # --- Passwords -----------------------------------------------------------------------
 
 HASHES_AT_ONCE_MAX: Final = 2
+"""The most password hashes that are computed concurrently."""
+
 HASHES_WAITING_MAX: Final = 256
-"""More wait no longer: ``overloaded``."""
+"""The most password hashes that may be queued. Further requests get ``overloaded``."""
 
 LOGIN_FAILURES_FREE: Final = 5
-"""From the next failure on, attempts of the same account from the same address, or with
-the same earlier session of the account, are delayed: ``rate_limited``."""
+"""The number of failed logins before further attempts are delayed with
+``rate_limited``. Failures are counted per account and client address, or per earlier
+session of the account.
+"""
 
 LOGIN_DELAY_SECONDS_MAX: Final = 60.0
+"""The longest delay imposed after repeated failed logins."""
 
 LOGIN_FAILURES_SECONDS_MAX: Final = 900.0
-"""Such failures are forgotten this long after the last."""
+"""Failed logins are forgotten this long after the most recent one."""
 
 LOGIN_FAILURES_PER_MINUTE_MAX: Final = 20
-"""With more from one address, or for one account, whoever brings no earlier session of
-the account is ``rate_limited`` there."""
+"""The most failed logins per minute from one client address or for one account. Beyond
+this, logins are ``rate_limited`` unless they present an earlier session of the account.
+"""
 
 LOGIN_FAILURES_REMEMBERED_MAX: Final = 10_000
-"""Addresses and accounts whose failures are remembered; the oldest are forgotten first.
+"""The most client addresses and accounts whose failed logins are tracked. The oldest
+are evicted first.
 """
 
 REGISTRATIONS_PER_MINUTE_MAX: Final = 30
-"""More from one address are ``rate_limited``; loopback is spared."""
+"""The most registrations per minute from one client address. Further ones are
+``rate_limited``. Loopback is exempt.
+"""
 
 REGISTRATION_ADDRESSES_MAX: Final = 10_000
-"""Addresses whose registrations are counted; the oldest are forgotten first."""
+"""The most client addresses whose registrations are counted. The oldest are evicted
+first.
+"""
 
 # --- Replication ---------------------------------------------------------------------
 
 TICK_SECONDS: Final = 0.025
-"""The unit in which a replica counts heartbeats and elections."""
+"""The length of a Raft tick, the unit of heartbeat intervals and election timeouts."""
 
 REPORT_TICKS: Final = 20
-"""How often a replica looks for what its log should tell of the others."""
+"""The interval at which a replica checks whether to log changes in its peers' state."""
 
 TICKS_CAUGHT_UP_MAX: Final = 2
-"""Ticks missed while the event loop was held are dropped beyond this."""
+"""The most missed ticks that are replayed after the event loop has stalled."""
 
 APPEND_ENTRIES_MAX: Final = 1_024
+"""The most entries in one AppendEntries message."""
+
 APPEND_BYTES_MAX: Final = 512 * 1024
-"""Entries and bytes in one AppendEntries; the rest goes into the next."""
+"""The most bytes of entries in one AppendEntries message."""
 
 WINDOW_ENTRIES_MAX: Final = 8_192
+"""The most unacknowledged entries in flight to one follower."""
+
 WINDOW_BYTES_MAX: Final = 4 * 1024 * 1024
+"""The most bytes of unacknowledged entries in flight to one follower."""
+
 WINDOW_MESSAGES_MAX: Final = 64
-"""Unacknowledged appends to one follower; at the bound the leader waits for an ack."""
+"""The most unacknowledged AppendEntries messages to one follower."""
 
 PROPOSALS_WAITING_MAX: Final = 8_192
-"""Uncommitted proposals of one leader; one more is ``overloaded``."""
+"""The most uncommitted proposals on a leader. Further ones get ``overloaded``."""
 
 READS_WAITING_MAX: Final = 8_192
-"""Reads in hand of one leader; one more is ``overloaded``."""
+"""The most pending reads on a leader. Further ones get ``overloaded``."""
 
 PROPOSAL_BYTES_MAX: Final = 256 * 1024
-"""A larger command is ``too_large``."""
+"""The largest encoded command. A larger one is ``too_large``."""
 
 COMMITS_UNTOLD_MAX: Final = 64
-"""Followers hear of so many committed entries at once; of fewer after a tick."""
+"""A leader announces its commit index at once when it has advanced by this many
+entries. Smaller advances wait for the next tick.
+"""
 
 CACHE_ENTRIES_MAX: Final = 16_384
+"""The most recent log entries kept in memory. Older ones are read from disk."""
+
 CACHE_BYTES_MAX: Final = 8 * 1024 * 1024
-"""Newest log entries kept in memory; older ones are read from disk when needed."""
+"""The most bytes of recent log entries kept in memory."""
 
 SNAPSHOT_PART_BYTES_MAX: Final = 256 * 1024
-"""Rows of a snapshot in one message; a part may exceed it by one row."""
+"""The size of the rows in one snapshot message. A part may exceed it by one row."""
 
 COPY_IDLE_SECONDS_MAX: Final = 60.0
-"""A copy of the tables, made for a backup, is kept for so long without a reader."""
+"""A snapshot taken for a backup is discarded after this long without a read."""
 
 COPY_DONE_SECONDS: Final = 3.0
-"""And for so long once all of it was read."""
+"""A snapshot taken for a backup is discarded this long after its last part was read."""
 
 SNAPSHOT_MEMORY_BYTES_MAX: Final = 8 * 1024 * 1024
-"""A snapshot that is being sent is kept in a temporary file beyond this."""
+"""An outgoing snapshot that is larger than this is spooled to a temporary file."""
 
 LOG_HELD_ENTRIES_MAX: Final = 500_000
-"""Applied entries that a leader's log keeps, whatever ``log_kept`` says, for a follower
-that gets a snapshot meanwhile: some 200 MB. One that takes longer gets another."""
+"""The most applied entries (about 200 MB) that a leader retains, regardless of
+``log_kept``, while a follower installs a snapshot. A follower that falls further behind
+gets another snapshot.
+"""
 
 COMPACT_ENTRIES_MAX: Final = 2_000
-"""Log entries deleted in one transaction; the rest go with the next ones."""
+"""The most log entries that one transaction deletes during compaction."""
 
 APPLY_ENTRIES_MAX: Final = 2_048
+"""The most committed entries that one transaction applies."""
+
 APPLY_BYTES_MAX: Final = 4 * 1024 * 1024
-"""Committed entries applied in one transaction; the rest go into the next."""
+"""The most bytes of committed entries that one transaction applies."""
 
 APPLY_AT_ONCE_MAX: Final = 256
-"""More committed entries are not applied between two events, but in a transaction."""
+"""The most committed entries applied directly in the reactor thread. Larger batches go
+to a transaction in the writer thread.
+"""
 
 SESSIONS_READ_AHEAD_MAX: Final = 20_000
+"""The number of recent sessions that are loaded, with their carts, after a start."""
+
 ROWS_READ_AHEAD_MAX: Final = 512
-"""The newest sessions, with their carts, are read into memory after a start: about so
-many rows in each tick in which nothing is being written."""
+"""The approximate number of rows that read-ahead loads per tick while the writer is
+idle.
+"""
 
 STATEMENT_ROWS: Final = (128, 16, 4, 1)
-"""How many rows one statement writes behind: the most of these that are left."""
+"""The batch sizes, in rows, of the statements that flush objects. The largest that fits
+is used first.
+"""
 
 OBJECTS_KEPT_MAX: Final = 400_000
-"""Objects that a replica's writer keeps in memory, such as sessions and carts, with all
-lines of these; beyond that it begins anew."""
+"""The most objects, including their lines, in a replica's cache. The cache is cleared
+when it grows beyond this.
+"""
 
 OBJECTS_UNWRITTEN_MAX: Final = 16_384
-"""Objects changed in memory before the tables follow within a transaction that applies
-entries; what is applied at once waits for its ticks."""
+"""A transaction that applies entries also flushes if more than this many objects are
+dirty. Entries applied in the reactor thread are flushed on a schedule instead.
+"""
 
 UNFLUSHED_TICKS_MAX: Final = 80
+"""The longest that applied entries stay unflushed while new entries keep arriving."""
+
 UNFLUSHED_QUIET_TICKS_MAX: Final = 20
-"""For so long the tables may be behind what was applied: while entries keep coming,
-and after the last one."""
+"""Applied entries are flushed after this many ticks without a new entry."""
 
 FLUSH_TURNS: Final = 3
+"""The number of slots over which members stagger their flushes, so that a majority is
+always free to append to its log.
+"""
+
 FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
-"""Members write their tables in so many turns, so that a majority's logs are free
-meanwhile. A turn is longer for more entries."""
+"""A member's flush slot lasts one tick for every this many unflushed entries."""
 
 AHEAD_ENTRIES_MAX: Final = 8_192
+"""The most committed entries that a replica applies before its own disk has them."""
+
 AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
-"""Entries that a replica applies ahead of its own disk, since a majority has them,
-and the log in its memory meanwhile; beyond either, entries wait for that disk."""
+"""A replica stops applying entries ahead of its own disk when its in-memory log exceeds
+this size.
+"""
 
 DIGEST_ENTRIES: Final = 1_024
+"""The interval, in log entries, at which the tables are flushed and their digest is
+recorded, before format version 6.
+"""
+
 DIGEST_ENTRIES_BATCHED: Final = 4_096
-"""After every so many entries the digest of the tables is recorded for comparison, so
-they are never further behind. The second holds from version 6 on: all members of a
-group have to record the same ones."""
+"""The interval, in log entries, at which the tables are flushed and their digest is
+recorded, from format version 6 on. All members must use the same interval.
+"""
 
 DIGESTS_COMPARED_MAX: Final = 64
-"""Indexes of which a replica remembers digests, to compare them with others'."""
+"""The number of log indexes for which a replica remembers digests to compare."""
 
 MARKER_SECONDS: Final = 10.0
-"""A leader with traffic adds an entry without a command so often, to be compared at."""
+"""The interval at which a leader with traffic appends a no-op entry, which makes the
+replicas compare their digests.
+"""
 
 RECOUNT_SECONDS: Final = 60.0
-"""Between two recounts of a replica's tables against their digest, at least."""
+"""The shortest interval between two scrubs of a replica's tables."""
 
 CHECKED_FIRST_BYTES_MAX: Final = 8 * 1024 * 1024
-"""A file that holds no more has its tables recounted before it serves, which takes some
-tenths of a second. With a larger one the replica starts unchecked."""
+"""A database up to this size is scrubbed before the replica starts, which takes a
+fraction of a second. A larger one is scrubbed later, in the background.
+"""
 
 FIRST_RECOUNT_SECONDS: Final = 2.0
-"""From an unchecked start to the recount: the election and the replay go first."""
+"""The delay of the first scrub after an unverified start, which lets the election and
+the log replay finish first.
+"""
 
 FIRST_RECOUNT_APART_SECONDS: Final = 10.0
-"""What each member before it adds to that: about as long as a million rows take."""
+"""The offset between the members' first scrubs: about the time it takes to scrub a
+million rows.
+"""
 
 RECOUNT_BRIEF_SECONDS_MAX: Final = 1.0
-"""Members whose recounts take longer take turns."""
+"""If a scrub takes longer than this, the members stagger their scrubs."""
 
 RECOUNT_SHARE_MAX: Final = 0.05
-"""Of the time, what a replica's recounts take: large tables are counted less often."""
+"""The largest share of time that a replica spends scrubbing. Large tables are therefore
+scrubbed less often.
+"""
 
 DIGESTS_KEPT_MAX: Final = 256
-"""Digests recorded; the oldest are forgotten first."""
+"""The most recorded digests kept in the database. The oldest are deleted first."""
 
 SCAN_ROWS_AT_ONCE: Final = 512
-"""Rows that a recount or a snapshot reads in one step."""
+"""The number of rows that a scrub or a snapshot reads with one statement."""
 
 DATABASE_WRITERS_MAX: Final = 16
-"""Transactions that one process has under way in a database, each on a connection."""
+"""The most concurrent PostgreSQL write transactions per process, each on its own
+connection.
+"""
 
 DATABASE_READERS_MAX: Final = 8
-"""The same of those that only read."""
+"""The most concurrent PostgreSQL read transactions per process."""
 
 DATABASE_STATEMENTS_PREPARED_MAX: Final = 200
-"""Statements that each has ready; they differ by how many rows they write, too."""
+"""The most prepared statements per PostgreSQL connection. Each batch size of a write is
+a separate statement.
+"""
 
 DATABASE_CONNECT_SECONDS_MAX: Final = 2
-"""How long one is waited for."""
+"""The timeout for connecting to PostgreSQL."""
 
 DATABASE_SILENCE_SECONDS_MAX: Final = 3
-"""After so long without a word from its host a connection is given up."""
+"""A PostgreSQL connection is dropped after the other end has been silent for this long.
+"""
 
 DATABASE_LOCK_SECONDS_MAX: Final = 2
-"""How long a transaction waits for another one's lock."""
+"""The longest that a PostgreSQL transaction waits for a lock."""
 
 DATABASE_RETRY_SECONDS: Final = 0.05
-"""Between two tries where a connection is lost."""
+"""The delay before retrying after a PostgreSQL connection is lost."""
 
 DATABASE_NEWS_SECONDS: Final = 0.02
-"""For so long a process collects what it tells others of."""
+"""Change notifications to other processes are batched for this long."""
 
 DATABASE_LOOK_SECONDS: Final = 0.25
-"""Between two looks at what other processes have done, for those who watch."""
+"""The interval between polls of PostgreSQL for changes that subscribers wait for."""
 
 DATABASE_LOOKS_SKIPPED: Final = 20
-"""Of these, where the database tells of it: one may have been missed."""
+"""While change notifications work, only one in this many polls runs, in case a
+notification was missed.
+"""
 
 DATABASE_TIDY_SECONDS: Final = 5.0
-"""Between two times at which a process lets go of what has ended: sessions, keys, and
-orders that nobody has paid."""
+"""The interval between clean-ups of expired sessions, idempotency keys and unpaid
+orders in PostgreSQL.
+"""
 
 DATABASE_LEADER_SECONDS: Final = 1.0
-"""Between two times at which a process asks to be the one that leads, or still is."""
+"""The interval at which a process tries to acquire, or confirms, its leadership in
+PostgreSQL.
+"""
 
 DATABASE_TRIES_MAX: Final = 50
-"""How often a transaction is begun anew that others were in the way of."""
+"""The most attempts at a PostgreSQL transaction that conflicts with others."""
 
 REST_SECONDS: Final = 0.003
-"""How long a recount pauses behind ``SCAN_ROWS_AT_ONCE``, which take about a third of
-that: whoever shops meanwhile shares the interpreter with it."""
+"""The pause after each chunk of a scrub, about three times as long as the chunk takes.
+It leaves the GIL to the threads that serve requests.
+"""
 
 LAG_NOTED_ENTRIES: Final = 100
-"""A follower that is this far behind is worth a line in the leader's log."""
+"""A leader logs that a follower lags once it is this many entries behind."""
 
 STOPPED_NOTED_SECONDS: Final = 3.0
-"""A group that has lost too many files says so after so long, if that is still so."""
+"""A group that has lost too many files to form a quorum logs this once the condition
+has lasted this long.
+"""
 
 HELLO_AGAIN_SECONDS: Final = 2.0
-"""Between two hellos of a replica that does not know its group's founders yet."""
+"""The interval between handshakes of a replica that does not yet know which storage ids
+its group has admitted.
+"""
 
 MEMBERS_ASKED_SECONDS: Final = 1.0
-"""How often a process asks one replica of each group who its members are."""
+"""The interval at which a process polls one replica of each group for the group's
+members.
+"""
 
 MEMBERS_DOUBTED_SECONDS: Final = 0.1
-"""How often, at most, it asks all of them, while it finds no leader."""
+"""The shortest interval between polls of all a group's replicas while no leader is
+found.
+"""
 
 RECOVERY_TERMS: Final = 2**20
-"""A recovered group skips so many terms: more than its lost majority can have used."""
+"""The number of terms that a recovered group skips: more than its lost majority can
+have used.
+"""
 
 RECONNECT_SECONDS_MIN: Final = 0.02
 RECONNECT_SECONDS_MAX: Final = 0.5
+"""The bounds of the exponential backoff before reconnecting to a peer."""
+
 CONNECT_SECONDS_MAX: Final = 1.0
+"""The timeout for connecting to a peer."""
 
 LOOK_UP_SECONDS_MAX: Final = 0.5
-"""A host whose addresses are not said by then is dialled where it was last."""
+"""The timeout for resolving a host name. After it, the last known addresses are used.
+"""
 
 PLACING_SECONDS_MAX: Final = 3.0
-"""A start waits for so long to hear which of all hosts are this machine."""
+"""The longest that start-up waits for name resolution to show which configured hosts
+are this machine.
+"""
 
 PLACING_RETRY_SECONDS: Final = 1.0
-"""Where none is known to be, names that nobody knows are asked for again so often."""
+"""The delay before start-up resolves unknown host names again, while none has resolved
+to this machine.
+"""
 
 TLS_TRIED_AGAIN_SECONDS: Final = 30.0
-"""Where TLS is only offered, who does not take it is dialled without for so long."""
+"""With ``tls = offered``, a peer that does not support TLS is dialled in plain text for
+this long before TLS is tried again.
+"""
 
 CERTIFICATE_DAYS_MIN: Final = 30
-"""Whose certificate holds for less is told each day."""
+"""A daily warning is logged when a certificate expires in fewer days than this."""
 
 UNACKNOWLEDGED_SECONDS_MAX: Final = 2.0
-"""Bytes that the other host has not acknowledged for so long, or had no room for, end
-the connection that was made to send them (TCP_USER_TIMEOUT, RFC 5482; Linux alone). TCP
-itself waits twice as long after each loss, so that a partition of a minute would last
-for two."""
+"""The ``TCP_USER_TIMEOUT`` of outgoing connections (RFC 5482, Linux only): a connection
+is closed when its data stays unacknowledged or unsendable for this long. Without it,
+TCP's exponential backoff would make a one-minute partition last two minutes.
+"""
 
 KEEP_ALIVE_IDLE_SECONDS: Final = 15
+"""The idle time after which TCP keep-alive probes begin."""
+
 KEEP_ALIVE_INTERVAL_SECONDS: Final = 5
+"""The interval between TCP keep-alive probes."""
+
 KEEP_ALIVE_PROBES_MAX: Final = 3
-"""A connection that is silent for so long is probed, so often, and ended after so many
-probes without an answer: a dead host's lasts for half a minute, not for two hours."""
+"""A connection is closed after this many unanswered TCP keep-alive probes. A dead host
+is then noticed in half a minute instead of two hours.
+"""
 
 HAND_OVER_SECONDS_MAX: Final = 0.5
-"""A leader that stops waits no longer for another to take its office over."""
+"""The longest that a stopping leader waits for a leadership transfer."""
 
 DRAIN_SECONDS_MAX: Final = 3.5
-"""How long a clean stop waits for the answers to requests in hand."""
+"""The longest that a graceful shutdown waits for in-flight requests."""
 
 CONSOLE_ALONE_SECONDS_MAX: Final = 0.7
-"""For so long a stopping console has all replicas at its service; then they stop, too.
+"""During shutdown, the replicas keep running for up to this long so that the console
+can finish its requests.
 """
 
 STOP_SECONDS_MAX: Final = 4.0
-"""Then, replicas that have not stopped are cut off."""
+"""Replicas that have not shut down within this time are killed."""
 
 # --- Supervision and the admin line --------------------------------------------------
 
 REOPEN_SECONDS_MIN: Final = 1.0
 REOPEN_SECONDS_MAX: Final = 30.0
-"""Pauses before a replica opens its file again that its disk has stopped; they double
-between these."""
+"""The bounds of the exponential backoff before a replica reopens its database after a
+disk failure.
+"""
 
 SUPERVISE_REPLY_SECONDS: Final = 0.1
-"""A replica killed through its own port lives on for this long: the reply leaves."""
+"""A replica that is killed through its own port keeps running for this long, so that it
+can send the reply.
+"""
 
 STATUS_SECONDS_MAX: Final = 0.5
-"""A replica of another process that has not said by then how it is: unreachable."""
+"""A replica in another process counts as unreachable if it does not report its status
+within this time.
+"""
 
 SUPERVISE_SECONDS_MAX: Final = 10.0
-"""What another process was asked to do is given up on after this long."""
+"""The timeout of a supervision request to another process."""
 
 FAULT_SECONDS_MAX: Final = 600.0
-"""A replica that was paused or isolated on purpose is let go after this long."""
+"""An injected pause or isolation ends by itself after this long."""
 
 TRANSFER_SECONDS_MAX: Final = 3.0
-"""An office that was not taken over by then is said to have stayed."""
+"""A leadership transfer is reported as failed if it has not completed within this time.
+"""
 
 TRANSFER_POLL_SECONDS: Final = 0.05
+"""The interval between checks of whether a leadership transfer has completed."""
 
 CHILD_START_SECONDS_MAX: Final = 30.0
-"""A child process that has not started its replica by then is killed."""
+"""A child process is killed if it has not started its replica within this time."""
 
 CHILD_LINE_CHARACTERS_MAX: Final = 500
-"""What a child says is logged and shown up to this length, line by line."""
+"""Each line of a child process's output is truncated to this length."""
 
 ADMIN_LINE_BYTES_MAX: Final = 4_096
-"""A longer admin line gets one error line, then the connection closes."""
+"""The longest line on the admin port. A longer one gets an error and closes the
+connection.
+"""
 
 ADMIN_LINES_WAITING_MAX: Final = 64
-"""With this many commands unanswered nothing more is read from a connection."""
+"""An admin connection is not read from while this many commands are queued."""
 
 ADMIN_CONNECTIONS_MAX: Final = 64
-"""More admin connections are closed at once."""
+"""The most admin connections. Further ones are closed at once."""
 
 ADMIN_UNFINISHED_SECONDS_MAX: Final = 120.0
-"""An admin line, which a person may be typing, may be unfinished for this long."""
+"""The time allowed for finishing a line on the admin port, where a person may be
+typing.
+"""
 
 ADMIN_COMMAND_SECONDS_MAX: Final = 40.0
-"""A command without an outcome by then is given up on; it may have been done."""
+"""The timeout of an admin command. A command that times out may still have taken
+effect.
+"""
 
 ADMIN_FAILURES_FREE: Final = 5
+"""The number of wrong admin passwords from one host before it is delayed."""
+
 ADMIN_FAILURE_SECONDS: Final = 10.0
-"""After so many wrong passwords from one host its next ones wait this long."""
+"""The time that a host must wait between admin logins once it has sent too many wrong
+passwords.
+"""
 
 ADMIN_FAILURE_HOSTS_MAX: Final = 1_000
-"""Hosts whose wrong passwords are remembered; the oldest are forgotten first."""
+"""The most hosts whose wrong admin passwords are tracked. The oldest are evicted first.
+"""
 
 # --- The console's calls and WebSockets ----------------------------------------------
 
 OPERATOR_CONFIRM_SECONDS_MAX: Final = 1.0
-"""A known operator's session that the inventory has not confirmed by then passes."""
+"""A known operator session is accepted if the inventory does not confirm or reject it
+within this time.
+"""
 
 OPERATOR_TRUSTED_SECONDS: Final = 3600.0
-"""So long after it was confirmed a session passes without the inventory's word."""
+"""An operator session is accepted without the inventory for this long after its last
+confirmation.
+"""
 
 OPERATOR_WATCH_SECONDS: Final = 5.0
-"""A watch of the cluster has its session confirmed again after so long, and ends where
-it has ended."""
+"""The interval at which a cluster watch revalidates its session. The watch ends when
+the session does.
+"""
 
 OPERATOR_SESSIONS_MAX: Final = 1_000
-"""Sessions remembered as the operator's; the longest unconfirmed are forgotten."""
+"""The most operator sessions that are cached. The least recently confirmed are evicted
+first.
+"""
 
 WEBSOCKET_FRAME_BYTES_MAX: Final = 64 * 1024
-"""A larger message closes its WebSocket (1009); larger answers leave in pieces."""
+"""The largest WebSocket message from a client. A larger one closes the WebSocket with
+code 1009. Larger responses are fragmented.
+"""
 
 REQUESTS_PER_WEBSOCKET_MAX: Final = 32
-"""More in flight on one WebSocket are ``overloaded``."""
+"""The most requests in flight on one WebSocket. Further ones get ``overloaded``."""
 
 REQUESTS_OF_WEBSOCKETS_MAX: Final = 4_096
-"""More in flight on all WebSockets of a console are ``overloaded``."""
+"""The most requests in flight on all of a console's WebSockets. Further ones get
+``overloaded``.
+"""
 
 WATCHES_PER_WEBSOCKET_MAX: Final = 32
-"""More live on one WebSocket are ``overloaded``."""
+"""The most watches on one WebSocket. Further ones get ``overloaded``."""
 
 WEBSOCKETS_MAX: Final = 1_000
-"""More are refused with 503."""
+"""The most WebSockets per console. Further ones get status 503."""
 
 WEBSOCKETS_PER_ADDRESS_MAX: Final = 256
-"""More from one peer address are refused with 429; loopback is spared."""
+"""The most WebSockets from one client address. Further ones get status 429. Loopback is
+exempt.
+"""
 
 WEBSOCKETS_PER_SESSION_MAX: Final = 5
-"""More with one session's cookie are refused with 429."""
+"""The most WebSockets per session. Further ones get status 429."""
 
 WEBSOCKETS_UNREAD_BYTES_MAX: Final = 64 * 1024 * 1024
-"""More may not pile up unread on all WebSockets of a console together: whoever is sent
-more and does not read it is cut off."""
+"""The most unsent bytes on all of a console's WebSockets together. Beyond this, a
+client that does not read what it is sent is disconnected.
+"""
 
 WEBSOCKET_PING_SECONDS: Final = 20.0
+"""A WebSocket is pinged after it has been silent for this long."""
+
 WEBSOCKET_PONG_SECONDS_MAX: Final = 20.0
-"""How often a WebSocket is asked for a sign of life, and by when it is cut off."""
+"""A WebSocket is closed if it does not answer a ping within this time."""
 
 # --- Tools ---------------------------------------------------------------------------
 
 IMPORT_WINDOW_ITEMS: Final = 32
-"""Items of a catalogue sent before their answers; less than the keys remembered."""
+"""The most items in flight during an item-by-item import. It must be below the number
+of idempotency keys remembered per user.
+"""
 
 IMPORT_WINDOW_PARTS: Final = 8
-"""Parts of a catalogue sent before their answers."""
+"""The most parts in flight during a staged catalogue import."""
 
 IMPORT_PATIENCE_SECONDS: Final = 30.0
-"""How long an import tries to get further, what it is told to wait aside."""
+"""An import fails after this long without progress, not counting waits that the server
+asks for.
+"""
 
 IMPORT_ERRORS_SHOWN_MAX: Final = 20
-"""Wrong lines of a catalogue that are named before it is refused; of more it gives the
-number."""
+"""The most invalid rows that an import lists. Further ones are only counted."""
 
 IMPORT_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
-"""A larger file is no catalogue, and not read."""
+"""The largest catalogue file. A larger one is rejected unread."""
 
 IMPORT_UNZIPPED_BYTES_MAX: Final = 128 * 1024 * 1024
+"""The largest uncompressed size of a workbook."""
+
 IMPORT_WORKBOOK_CELLS_MAX: Final = 5_000_000
-"""A workbook that unfolds to more, or whose sheets reach over more cells, full or not,
-is not read."""
+"""The most cells, including empty ones, that a workbook's sheets may span."""
 
 IMPORT_ROWS_MAX: Final = 100_000
+"""The most rows in a catalogue file."""
+
 IMPORT_COLUMNS_MAX: Final = 1_000
+"""The most columns in a catalogue file."""
+
 IMPORT_CELL_CHARACTERS_MAX: Final = 100_000
-"""A file with more rows, columns, or characters in a cell is refused."""
+"""The most characters in one cell of a catalogue file."""
 
 IMPORT_HEAD_ROWS_MAX: Final = 50
-"""The names of the columns are looked for in so many rows."""
+"""The number of rows that are searched for a catalogue file's column headers."""
 
 IMPORT_GUESSED_BYTES_MAX: Final = 64 * 1024
-"""Of a file's text so much is looked at to tell its encoding."""
+"""The number of bytes that are sampled to detect a catalogue file's encoding."""
 
 IMPORT_SHOWN_ITEMS_MAX: Final = 20
-"""New and changed items that a report shows; of more it gives the number."""
+"""The most new and changed items that an import report lists. Further ones are only
+counted.
+"""
 
 IMPORT_PART_BYTES_MAX: Final = 48 * 1024
+"""The largest part of a staged catalogue import."""
+
 IMPORT_PART_SIGNS_MAX: Final = 1_800
-"""Parts in which a catalogue is sent have no more bytes, and no more quotes, commas and
-brackets."""
+"""The most quotes, commas and brackets in one part of a staged catalogue import."""
 
 CHECK_FINDINGS_SHOWN_MAX: Final = 20
-"""Findings about one guarantee that a check names; of more it gives the number."""
+"""The most findings that a check lists per guarantee. Further ones are only counted."""
 
 LIVE_SECONDS_MAX: Final = 3_600
+"""The longest live check. Its whole history has to be searched afterwards."""
+
 LIVE_USERS_MAX: Final = 10
-"""Of a live check: its accounts stay, and its whole history is searched."""
+"""The most accounts in a live check. They remain in the shop afterwards."""
 
 LIVE_VIOLATIONS_MAX: Final = 1_000
-"""Broken checks that a live check keeps; further ones are only counted."""
+"""The most violations that a live check stores. Further ones are only counted."""
 
 LIVE_BARS_MAX: Final = 6_000
-"""Operations drawn in a live check's timeline; of more, the quick and good ones are
-left out first."""
+"""The most operations drawn in a live check's timeline. Fast, successful ones are
+omitted first.
+"""
 
 # --- HTTP ----------------------------------------------------------------------------
 
 HTTP_REQUESTS_MAX: Final = 4_096
-"""More that wait for their answers, their clients gone or not, are ``overloaded``."""
+"""The most HTTP requests in flight, including those whose clients have disconnected.
+Further ones get ``overloaded``.
+"""
 
 HTTP_BODY_BYTES_MAX: Final = 64 * 1024
-"""A larger request body is ``too_large``."""
+"""The largest HTTP request body, except for uploads. A larger one is ``too_large``."""
 
 HTTP_UPLOADS_MAX: Final = 4
-"""Catalogues and pictures that are in memory at once; one more is ``overloaded``."""
+"""The most catalogue and picture uploads in memory at once. Further ones get
+``overloaded``.
+"""
 
 HTTP_UPLOAD_SECONDS_MAX: Final = 120.0
-"""Such a file that takes longer to arrive is dropped, with its connection."""
+"""The connection is closed if an upload takes longer than this to arrive."""
 
 UPLOADED_PICTURE_BYTES_MAX: Final = 1024 * 1024
+"""The largest picture that can be uploaded."""
 
 HTTP_LINE_BYTES_MAX: Final = 8 * 1024
+"""The longest HTTP request line or header. A longer one is a ``bad_request`` and closes
+the connection.
+"""
+
 HTTP_HEAD_BYTES_MAX: Final = 16 * 1024
+"""The total size of an HTTP request's headers. A larger one is a ``bad_request`` and
+closes the connection.
+"""
+
 HTTP_HEADERS_MAX: Final = 100
-"""A longer request line (the URL) or header, more of them in bytes or in number: the
-request is ``bad_request``, and its connection ends."""
+"""The most headers in an HTTP request. More are a ``bad_request`` and close the
+connection.
+"""
 
 HTTP_REQUEST_SECONDS_MAX: Final = 30.0
-"""A request that takes longer to arrive is dropped, with its connection."""
+"""The connection is closed if an HTTP request takes longer than this to arrive."""
 
 HTTP_IDLE_SECONDS_MAX: Final = 60.0
-"""A connection without a request for longer is closed."""
+"""An HTTP connection is closed after this long without a request."""
 
 HTTP_LINGER_SECONDS_MAX: Final = 2.0
-"""What is still sent after a request was refused unread is thrown away for so long, so
-that its sender gets to read the answer."""
+"""After a request is rejected unread, further input is discarded for this long so that
+the client can read the response.
+"""
 
 HTTP_STUCK_SECONDS_MAX: Final = 15
-"""A connection that is to close and does not take what is left is cut off."""
+"""A closing HTTP connection is aborted if the client does not read the remaining data
+within this time.
+"""
 
 HTTP_RETRY_AFTER_SECONDS: Final = 1
-"""``Retry-After`` where the error itself names no time."""
+"""The default ``Retry-After``, for errors without a ``retry_after`` detail."""
 
 DEVICE_SECONDS_MAX: Final = 365 * 24 * 3600
-"""For so long a browser remembers the last session that it had, ended or not."""
+"""The lifetime of the device cookie, which holds a browser's last session even after it
+has ended.
+"""
 
 OLD_SESSION_SECONDS_MAX: Final = 0.5
-"""A login waits no longer for the session it replaces to end."""
+"""The longest that a login waits for the session that it replaces to be ended."""
 
 # --- Checkouts -----------------------------------------------------------------------
 
 SETTLEMENTS_AT_ONCE_MAX: Final = 256
-"""Orders of a shard on their way through the inventory; more wait their turn."""
+"""The most checkouts that a shard's leader has in progress with the inventory. Further
+ones are queued.
+"""
 
 RETURNS_AT_ONCE_MAX: Final = 256
-"""Orders whose stock is to go back that a shard's leader finds in one look.
-"""
+"""The most orders awaiting restocking that a shard's leader reads in one scan."""
 
 SETTLEMENT_RETRY_SECONDS_MIN: Final = 0.05
 SETTLEMENT_RETRY_SECONDS_MAX: Final = 1.0
-"""Pauses before a step that failed is tried again; they double between these."""
+"""The bounds of the exponential backoff before a failed checkout step is retried."""
 
 DECISION_FRESH_SECONDS: Final = 1.0
-"""For how long a decision of the inventory shows a shard's leader that the next one can
-be had too, so that a checkout may begin without asking."""
+"""For this long after the inventory has decided a checkout, a shard's leader begins new
+checkouts without first probing the inventory.
+"""
 
 SETTLEMENTS_REMEMBERED_MAX: Final = 1_024
-"""The last settlements that a coordinator has ended. A survey that a checkout has
-overtaken finds it pending; to finish it again has six replicas read their files."""
+"""The number of finished checkouts that a coordinator remembers. A scan that races with
+a checkout still sees it as pending, and finishing it again would make six replicas read
+from disk.
+"""
 
 SURVEY_SECONDS: Final = 1.0
-"""How often a shard's leader looks for pending orders that nobody waits for."""
+"""The interval at which a shard's leader scans for pending orders that no request is
+waiting for.
+"""
 
 AHEAD_LOOK_SECONDS: Final = 60.0
-"""How often a leader looks whether log time is ahead of its group's clocks."""
+"""The interval at which a leader checks whether log time is ahead of its group's
+clocks.
+"""
 
 AHEAD_SECONDS_MIN: Final = 60
-"""By how much it has to be for an entry that says so."""
+"""Log time must be this far ahead of the clocks before the skew is recorded in the log.
+"""
 
 DUTY_RETRY_SECONDS_MIN: Final = 0.1
 DUTY_RETRY_SECONDS_MAX: Final = 2.0
-"""Pauses before a new group's leader tries again to give it what it lacks."""
+"""The bounds of the exponential backoff before a new group's leader retries an
+initialisation step.
+"""
 
 # --- The process --------------------------------------------------------------------
 
 SWITCH_INTERVAL_SECONDS: Final = 0.0005
-"""How long a thread keeps the interpreter where many replicas share one."""
+"""The interpreter's thread switch interval in a process that runs many replicas."""
 
 GARBAGE_OBJECTS_MIN: Final = 20_000
-"""So many more objects than before, and Python looks for those in cycles."""
+"""The garbage collector's threshold: the net number of allocations that triggers a
+collection.
+"""
 
 LEADER_POLL_SECONDS: Final = 0.02
-"""Between two looks whether every group has a leader, at start."""
+"""The interval at which start-up checks whether every group has a leader."""
 
 ADMIN_HOLDER_SECONDS_MAX: Final = 1.0
-"""How long whoever holds the admin port may take to say who it is."""
+"""The timeout for identifying the process that already occupies the admin port."""
 
 # --- Feeds ---------------------------------------------------------------------------
 
 WATCHES_PER_CONNECTION_MAX: Final = 32
+"""The most watches on one client connection. Further ones get ``overloaded``."""
+
 WATCHES_PER_TRUSTED_CONNECTION_MAX: Final = 4_096
-"""More live on one connection are ``overloaded``; a connection of the cluster's own
-processes carries many users' watches."""
+"""The most watches on a connection from another cartnet process, which carries many
+users' watches.
+"""
 
 FEED_SECONDS_MIN: Final = 0.02
-"""A source's pause between two looks; changes that come meanwhile are merged."""
+"""The shortest interval between two polls of a feed. Changes within it are merged."""
 
 FEED_SHARE_OF_TIME: Final = 0.2
-"""A source of many users' feeds looks for no more of the time; the longer it takes,
-the longer it rests."""
+"""The largest share of time spent polling a feed that serves many users. A slow poll is
+followed by a longer pause.
+"""
 
 DELIVERY_SECONDS_MAX: Final = 15.0
-"""An event that a receiver has not taken by then is sent again later."""
+"""The timeout for delivering an event to a subscriber. The delivery is retried later.
+"""
 
 DELIVERY_CONNECT_SECONDS_MAX: Final = 5.0
+"""The timeout for connecting to a webhook or mail server."""
 
 DELIVERY_RETRY_SECONDS_MIN: Final = 1.0
 DELIVERY_RETRY_SECONDS_MAX: Final = 300.0
-"""Pauses before that; they double between these."""
+"""The bounds of the exponential backoff before a failed delivery is retried."""
 
 DELIVERY_GIVEN_UP_SECONDS: Final = 3 * 24 * 3600
-"""A receiver that has taken nothing for so long is sent no more until it is resumed."""
+"""A subscriber that has accepted nothing for this long is suspended until it is
+resumed.
+"""
 
 WEBHOOK_SECRET_BYTES_MIN: Final = 24
+"""The shortest webhook signing secret, after Base64 decoding."""
 
 EVENTS_AT_ONCE_MAX: Final = 100
-"""Events of orders that are read at once for who watches them."""
+"""The most order events that are read at once for a watch."""
 
 EVENTS_SECONDS: Final = 0.5
-"""Between two times at which a shard has its new events placed in the feed."""
+"""The interval at which a shard reports its new order events to the inventory's feed.
+"""
 
 FEED_RETRY_SECONDS: Final = 1.0
-"""A source that may not read its tables tries again after so long."""
+"""The delay before a feed retries after it could not read its tables."""
 
 FEED_REVISIONS_AT_ONCE_MAX: Final = 64
-"""Watchers' different revisions that are looked up at once; the rest come next."""
+"""The most distinct subscriber revisions that one poll of a feed looks up."""
 
 WATCH_KEEPALIVE_SECONDS: Final = 4.0
-"""A watcher hears an empty event after this long without a change."""
+"""A watch gets an empty keep-alive event after this long without a change."""
 
-# --- What is measured, and shown -----------------------------------------------------
+# --- Monitoring ----------------------------------------------------------------------
 
 LATENCY_WINDOW_SECONDS: Final = 10
-"""Rates and latencies are those of so many last seconds; older ones are forgotten."""
+"""The length of the sliding window over which rates and latencies are measured."""
 
 LOOP_DELAY_SECONDS: Final = 0.1
-"""Between two looks how late the event loop is."""
+"""The interval at which the event loop's delay is sampled."""
 
 OBSERVE_SECONDS: Final = 0.25
+"""The interval between polls of all replicas while an operator is watching."""
+
 OBSERVE_UNWATCHED_SECONDS: Final = 1.0
-"""Between two looks at all replicas, while an operator watches and while none does."""
+"""The interval between polls of all replicas while no operator is watching."""
 
 OBSERVE_PATIENCE_SECONDS: Final = 0.1
-"""Who has not said by then how it is is shown as it was: one hangs up no others."""
+"""A replica that does not report its status within this time is shown with its previous
+status, so that it does not delay the others.
+"""
 
 COMMIT_WINDOW_SECONDS: Final = 2.0
-"""How fast a group commits is told from the growth of its log in this time."""
+"""The window over which a group's commit rate is measured."""
 
 DIGESTS_SEEN_MAX: Final = 16
-"""Of each replica so many newest digests are held against the others'."""
+"""The number of recent digests per replica that the console compares."""
 
 CONSERVATION_SECONDS: Final = 2.0
-"""Between two questions whether stock is conserved."""
+"""The interval between checks that stock is conserved."""
 
 BOOKS_SECONDS_MAX: Final = 60.0
-"""For so long an answer to that goes on from the one before; then all is read anew."""
+"""The stock ledger is updated incrementally for this long, then recomputed from
+scratch.
+"""
 
 DONE_SECONDS_MAX: Final = 15.0
-"""What is seen to happen to a replica is what an operator has done to it, if that was
-no longer ago (or no longer after)."""
+"""An observed change to a replica is attributed to an operator's action if the two are
+at most this far apart.
+"""
 
 HISTORY_SAMPLE_SECONDS: Final = 60
+"""The interval between the samples in a console's history."""
+
 HISTORY_ITEMS_MAX: Final = 12
-"""A console keeps a sample for each such time, with the stock of so many items."""
+"""The most items whose stock is recorded in each sample of a console's history."""
 
 HISTORY_SECONDS_MAX: Final = 7 * 24 * 3600
+"""The longest period that ``get_history`` covers."""
+
 HISTORY_SAMPLES_MAX: Final = 240
+"""The most samples that ``get_history`` returns. Neighbouring samples are merged."""
+
 HISTORY_EVENTS_MAX: Final = 2_000
-"""What one ``get_history`` tells of: samples are merged, older events left out."""
+"""The most events that ``get_history`` returns. Older ones are omitted."""
 
 HISTORY_SAMPLES_BYTES_MAX: Final = 4 * 1024 * 1024
+"""The size at which the file of a console's history samples is rotated."""
+
 HISTORY_EVENTS_BYTES_MAX: Final = 256 * 1024
-"""At these sizes their files are renamed, as log files are."""
+"""The size at which the file of a console's timeline events is rotated."""
 
 TIMELINE_EVENTS_MAX: Final = 500
-"""Events of the cluster that a console remembers; the oldest are forgotten first."""
+"""The most cluster events that a console keeps in memory. The oldest are evicted first.
+"""
 
 TIMELINE_SHOWN_FIRST: Final = 200
-"""Of those a watcher gets so many at first."""
+"""The number of recent cluster events that a new watch receives."""
 
 # --- Configuration and logs ----------------------------------------------------------
 
 CONFIGURATION_BYTES_MAX: Final = 1024 * 1024
-"""A larger configuration file is refused."""
+"""The largest configuration file."""
 
 CONFIGURATION_ERROR_CHARACTERS_MAX: Final = 1_000
-"""Of a longer line about what is wrong with it the middle is left out."""
+"""A configuration error that is longer than this has its middle elided."""
 
 TIMING_SECONDS_MAX: Final = 3600.0
-"""A longer ``[timing]`` value is refused."""
+"""The longest duration in ``[timing]``."""
 
 LOG_KEPT_MAX: Final = 100_000_000
-"""A larger ``[timing] log_kept`` is refused."""
+"""The largest value of ``[timing] log_kept``."""
 
 LOG_MESSAGE_CHARACTERS_MAX: Final = 8_192
-"""A longer message is cut in the log file, and says so."""
+"""A longer log message is truncated, with a note of how much was cut."""
 
 LOG_TRACEBACK_CHARACTERS_MAX: Final = 32_768
-"""Of a longer traceback the log file has the end."""
+"""Only this many characters from the end of a traceback are logged."""
 
 STRANGERS_LINES_PER_MINUTE_MAX: Final = 20
-"""Of what anybody can cause, a port logs no more: who did what is to stay readable."""
+"""The most log lines per minute and port that unauthenticated clients can cause, so
+that they cannot flood the log.
+"""
 
 LOG_LINES_MAX: Final = 1_000
+"""The most lines of a replica's log that can be requested."""
+
 LOG_LINES_DEFAULT: Final = 200
+"""The default number of lines shown from a replica's log."""
+
 LOG_TAIL_BYTES_MAX: Final = 256 * 1024
-"""Lines that are shown of a log file's end, and the bytes that are looked at for
-them: of longer lines there are fewer."""
+"""The most bytes read from the end of a log file to show its last lines."""
 
 AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
-"""Refusals that a port puts into the audit log, and as many acts of customers."""
+"""The most rejected requests per minute and port in the audit log. The same limit
+applies separately to customers' actions.
+"""
 
 AUDIT_CANCELLATIONS_MAX: Final = 4_096
-"""Orders of which a port remembers that the audit log has their cancellation."""
+"""The number of orders whose cancellation a port remembers having audited."""
 
 AUDIT_FILE_BYTES_MAX: Final = 64 * 1024 * 1024
+"""The size at which the audit log is rotated."""
+
 LOG_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
+"""The size at which a log file is rotated."""
+
 LOG_FILES_KEPT: Final = 3
-"""A log file that has grown to its size is renamed, and the oldest one is deleted."""
+"""The number of rotated files that are kept for each log."""
 
 # --- Clients of a group -------------------------------------------------------------
 
 CALLS_PER_GROUP_MAX: Final = 8_192
-"""Calls one process has under way to one group; one more is ``overloaded``."""
+"""The most calls in flight from one process to one group. Further ones get
+``overloaded``.
+"""
 
 CALLS_PER_LINK_MAX: Final = 1_000
-"""Calls sent and unanswered on one connection to a member; the next ones wait."""
+"""The most calls in flight on one connection to a member. Further ones are queued."""
 
 LEADER_SEARCH_SECONDS_MIN: Final = 0.02
 LEADER_SEARCH_SECONDS_MAX: Final = 0.05
-"""While a group has no leader its members are asked again after this long."""
+"""The bounds of the random delay between two searches for a group's leader."""
 
 RETRY_SECONDS_MIN: Final = 0.02
 RETRY_SECONDS_MAX: Final = 0.5
-"""A call that a leader refused for now is sent again after a pause that doubles."""
+"""The bounds of the exponential backoff before a call that failed temporarily is
+retried.
+"""
 
 PROBE_SECONDS: Final = 0.25
-"""A member silent for this long with calls in hand is asked for a heartbeat."""
+"""A member with calls in flight is probed after it has been silent for this long."""
 
 PROBE_ANSWER_SECONDS_MAX: Final = 0.6
-"""A member that owes a heartbeat for longer hangs: its connection is dropped."""
+"""A member that does not answer a probe within this time is disconnected."""
 
 ATTEMPT_SECONDS_MAX: Final = 1.0
-"""What a member that no longer leads leaves unanswered for longer is sent again."""
+"""A call is retried elsewhere if a member that no longer leads has not answered it
+within this time.
+"""
 
 ANSWER_GRACE_SECONDS: Final = 0.5
-"""Nothing is sent after a call's deadline, but an answer under way is awaited."""
+"""A call is not retried after its deadline, but an attempt in flight may take this much
+longer.
+"""
 
 SWEEP_SECONDS: Final = 0.05
-"""How often calls under way are held against their deadlines."""
+"""The interval at which in-flight calls are checked against their deadlines."""
 
 FEED_SILENCE_SECONDS_MAX: Final = 6.5
-"""A feed's source that is silent for longer is replaced by another member."""
+"""A watch moves to another member when its current one has been silent for this long.
+"""
 
 LOCATE_HERE_SECONDS_MAX: Final = 0.5
-"""How long a balancer waits for its own file's word before it asks the leader."""
+"""The longest that a balancer waits for a local directory lookup before it asks the
+leader.
+"""
 
 LOCATED_USERS_MAX: Final = 100_000
-"""Usernames whose shard a balancer remembers; the longest unused go first."""
+"""The most usernames in a balancer's shard cache. The least recently used are evicted
+first.
+"""
 
-# A checkout's lines, on their way to the inventory, are the largest request.
+# The largest request is a checkout's list of lines, sent to the inventory.
 assert 12 * CART_LINES_MAX < JSON_SIGNS_MAX
 assert STRANGER_LINE_BYTES_MAX < LINE_BYTES_MAX
 assert APPEND_BYTES_MAX + PROPOSAL_BYTES_MAX < LINE_BYTES_MAX
 assert WINDOW_BYTES_MAX >= APPEND_BYTES_MAX
-# A part of a catalogue is a request.
+# Each part of a catalogue import must fit in one request.
 assert IMPORT_PART_BYTES_MAX < HTTP_BODY_BYTES_MAX
 assert IMPORT_PART_SIGNS_MAX < JSON_SIGNS_MAX
-# A total is exact in a browser.
+# An order's total must be an exact number in JavaScript.
 assert CART_LINES_MAX * QUANTITY_MAX * PRICE_MAX < INTEGER_MAX
 assert CACHE_ENTRIES_MAX >= WINDOW_ENTRIES_MAX
 assert CACHE_BYTES_MAX >= WINDOW_BYTES_MAX
@@ -940,6 +1269,6 @@ assert FEED_SILENCE_SECONDS_MAX > 5
 assert ANSWER_GRACE_SECONDS < ANSWER_BACKSTOP_SECONDS
 assert ANSWER_BACKSTOP_SECONDS + LISTENER_SWEEP_SECONDS < 1
 assert WEBSOCKETS_UNREAD_BYTES_MAX > SEND_BUFFER_BYTES_MAX
-# All of a process's end takes less than 5 s.
+# A complete shutdown must take less than five seconds.
 assert CONSOLE_ALONE_SECONDS_MAX + STOP_SECONDS_MAX < 4.8
 assert DRAIN_SECONDS_MAX + CLOSE_SECONDS_MAX < 4.8

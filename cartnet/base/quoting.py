@@ -1,4 +1,4 @@
-"""What strangers sent, fit to stand in a message or a log line."""
+"""Makes untrusted input safe to include in a message or a log line."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from cartnet.base.limits import SHOWN_CHARACTERS_MAX
 
 
 def shown(value: object) -> str:
-    """Show a JSON value in printable ASCII, cut at ``SHOWN_CHARACTERS_MAX``."""
+    """Format a JSON value in printable ASCII, up to ``QUOTED_CHARACTERS_MAX``."""
     if isinstance(value, dict):
         return "an object"
     if isinstance(value, list | tuple):
@@ -24,6 +24,6 @@ def shown(value: object) -> str:
 
 
 def one_line(text: str, characters_max: int = 300) -> str:
-    """Escape a sentence from elsewhere: printable ASCII on one line, and an end."""
+    """Escape and truncate untrusted text to one line of printable ASCII."""
     escaped = json.dumps(text[:characters_max])[1:-1].replace("\x7f", "\\u007f")
     return escaped.replace('\\"', '"')[:characters_max]

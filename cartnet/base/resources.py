@@ -1,4 +1,4 @@
-"""Files that come with the code: inside an installed package, or beside it."""
+"""Locates the data files that ship with cartnet."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 
 def resource(name: str) -> Path:
-    """Find ``cartnet.ini`` or ``web_console``, from a wheel as from a checkout.
+    """Return the path of ``cartnet.ini`` or ``web_console`` in a wheel or checkout.
 
     :raises FileNotFoundError: if the installation is incomplete.
     """

@@ -1,4 +1,4 @@
-"""Waits that end: a bound for every Deferred, pauses on the injected clock, turns."""
+"""Timeouts, sleeps, backoff and a semaphore, for use with an injected clock."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def within(
     waited: Deferred[T],
     late: Callable[[], Refused],
 ) -> Deferred[T]:
-    """Give up on a Deferred after so many seconds: cancel it, fail as ``late()``."""
+    """Cancel a Deferred after ``seconds`` and fail it with ``make_error()``."""
 
     def translate(outcome: T | Failure, _seconds: float) -> T | Failure:
         if isinstance(outcome, Failure) and outcome.check(CancelledError):
@@ -36,18 +36,17 @@ def within(
 
 
 def pause(clock: IReactorTime, seconds: float) -> Deferred[None]:
-    """Fire after so many seconds; cancelling it leaves no timer behind."""
+    """Fire after ``seconds``. Cancelling the Deferred also cancels its timer."""
     paused: Deferred[None] = Deferred(lambda _: timer.cancel())
     timer = clock.callLater(seconds, paused.callback, None)
     return paused
 
 
 class Turns(DeferredSemaphore):
-    """A semaphore whose waiters may all give their turn up at once.
+    """A ``DeferredSemaphore`` that resumes its waiters without recursion.
 
-    Twisted's resumes the next waiter inside the call by which the last one gives its
-    turn back. Where each gives up at once, a hundred or so in a row are too deep for
-    the stack, and the turn of whoever is there then is lost.
+    Twisted's semaphore resumes the next waiter inside ``release``. If about a hundred
+    waiters in a row release immediately, the stack overflows and a token is lost.
     """
 
     def __init__(self, tokens: int) -> None:
@@ -56,7 +55,7 @@ class Turns(DeferredSemaphore):
 
     @override
     def release(self) -> None:
-        """Give a turn back: the next waiter has it, as soon as the last has paused."""
+        """Return a token, and resume waiters in a loop while tokens are free."""
         assert self.tokens < self.limit, "who releases has a turn"
         self.tokens += 1
         if self._giving:
@@ -70,7 +69,7 @@ class Turns(DeferredSemaphore):
 
 
 class Backoff:
-    """Pauses that double from one bound to the other, each shortened by chance."""
+    """Exponential backoff with jitter."""
 
     def __init__(
         self, random: Random, *, seconds_min: float, seconds_max: float
@@ -81,8 +80,8 @@ class Backoff:
         self._seconds = seconds_min
 
     def next(self) -> float:
-        """Return the next pause in seconds."""
+        """Return the next delay in seconds."""
         seconds = self._seconds
         self._seconds = min(2 * seconds, self._seconds_max)
-        # Those that failed together do not come back together.
+        # Jitter keeps clients that failed together from retrying together.
         return seconds * self._random.uniform(0.5, 1.0)

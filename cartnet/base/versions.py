@@ -1,7 +1,7 @@
-"""The versions of cartnet's files, tables and messages: one number for all of them.
+"""Format versions. One number covers the files, tables and messages.
 
-A release speaks every version from :data:`FIRST` to :data:`NEWEST`. A group speaks the
-one that an entry of its log has raised it to, once all its members can follow.
+A release supports every version from :data:`FIRST` to :data:`NEWEST`. A group moves to
+a newer version through a log entry, once all its members support it.
 """
 
 from __future__ import annotations
@@ -9,26 +9,27 @@ from __future__ import annotations
 from typing import Final
 
 FIRST: Final = 2
-"""That of release 0.1.0, which says nothing of versions."""
+"""The version of release 0.1.0, which does not announce a version."""
 
 HANDLED: Final = 4
-"""From this one on it is known what becomes of orders: paid, packed, cancelled."""
+"""Adds order fulfilment: orders can be paid, packed and cancelled."""
 
 DESCRIBED: Final = 5
-"""From this one on items have descriptions, pictures and variants, catalogues come in
-as a whole, accounts have addresses, and people besides the operator may be staff."""
+"""Adds item descriptions, pictures and variants, atomic catalogue imports, account
+addresses, and staff accounts.
+"""
 
 BATCHED: Final = 6
-"""From this one on a row of a file's log may hold several entries."""
+"""Allows several log entries in one row of the log table."""
 
 ROSTERS: Final = 6
-"""From this one on the log says who the members of its group are."""
+"""Adds membership changes: the log records the group's members."""
 
 IDLE: Final = 6
-"""From this one on sessions may end by idleness."""
+"""Adds the idle timeout for sessions."""
 
 V7: Final = 7
-"""The version of release 0.6.0. Its new columns, tables and commands wait for it."""
+"""Adds the columns, tables and commands of release 0.6.0."""
 
 NEWEST: Final = V7
-"""What this release speaks at the newest; each file that it opens has this format."""
+"""The newest version that this release supports. It marks each opened file with it."""

@@ -1,17 +1,17 @@
-"""Reads cartnet.ini and the command line.
+"""Parses cartnet.ini and the command line.
 
-Pure.
+This package does not use Twisted, clocks or sockets.
 
 Read in this order::
 
-    ini_text.py        decodes a file as editors save it
-    sections.py        reads the values of one section
+    ini_text.py        decodes the file and detects common typing mistakes
+    sections.py        splits the file into sections and validates values
     configuration.py   the whole configuration
     shop.py            the [shop] section
     notifications.py   the [mail] and [webhook:NAME] sections
-    bind_addresses.py  where replicas listen, if not at their own address
-    printer.py         prints the configuration that is in force
-    cli_options.py     the options of the command line
-    peer_flags.py      configures one replica by --port and --peers
-    placement.py       decides what one process runs
+    bind_addresses.py  the [cluster] listen setting, for containers and NAT
+    printer.py         prints the effective configuration
+    cli_options.py     the command-line options
+    peer_flags.py      configures one replica with --port and --peers
+    placement.py       decides which replicas and ports one process runs
 """

@@ -1,4 +1,4 @@
-"""``[cluster] listen``: where replicas listen, if not where others find them."""
+"""The ``[cluster] listen`` setting, for replicas in containers or behind NAT."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Binding:
-    """What a container or NAT passes replicas' addresses on to.
+    """Maps the replicas' advertised addresses to the addresses that they bind.
 
-    :ivar interface: an IP address of this machine, or that which stands for all.
-    :ivar ports: for those of replicas' addresses the ones here, where they differ.
+    :ivar interface: a local IP address, or the wildcard address.
+    :ivar ports: ``(advertised, local)`` pairs for the ports that differ.
     """
 
     interface: str
     ports: tuple[tuple[int, int], ...] = ()
 
     def of(self, address: str) -> tuple[str, int]:
-        """Return where the replica listens that others find at ``address``."""
+        """Return the host and port to bind for the advertised ``address``."""
         port = split(address)[1]
         return self.interface, dict(self.ports).get(port, port)
 
@@ -36,9 +36,9 @@ class Binding:
 
 
 def binding_of(cluster: Section) -> Binding | None:
-    """Read the key, if it is there.
+    """Parse ``[cluster] listen``, or return None if it is not set.
 
-    :raises cartnet.config.sections.ConfigurationError: its value is of no use.
+    :raises cartnet.config.sections.ConfigurationError: if the value is invalid.
     """
     if not cluster.has("listen"):
         return None

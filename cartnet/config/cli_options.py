@@ -1,4 +1,4 @@
-"""What a command line asks for, before it is held against a configuration."""
+"""The command-line options, before they are checked against the configuration."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ ROLES: Final[tuple[str, ...]] = (ALL, *KINDS, CONSOLE)
 
 
 class OptionError(ConfigurationError):
-    """An option that cannot be followed; one line that says why and what can be."""
+    """An invalid option. The message is one line that explains what is allowed."""
 
 
 @dataclass(frozen=True)
 class Wanted:
-    """What a command line asks for; every field is as good as left out by default.
+    """The command-line options. Each default means that the option was not given.
 
-    :ivar port: with ``peers``, the original's style: this one replica.
-    :ivar admin: a server endpoint string, ``none``, or None to follow the
-        configuration; ``console`` likewise.
+    :ivar port: with ``peers``, selects one replica (:mod:`cartnet.config.peer_flags`).
+    :ivar admin: a server endpoint string, ``none``, or None to use the configuration.
+    :ivar console: the console's endpoint, in the same form as ``admin``.
     """
 
     roles: tuple[str, ...] = ()
@@ -43,5 +43,5 @@ class Wanted:
 
 
 def refuse(option: str, value: str, why: str) -> NoReturn:
-    """Refuse an option's value."""
+    """Raise an :class:`OptionError` for an option's value."""
     raise OptionError(f"{option} {shown(value)}: {why}")

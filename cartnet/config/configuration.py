@@ -1,7 +1,7 @@
-"""``cartnet.ini``: what one process is told about its cluster.
+"""Loads and validates ``cartnet.ini``.
 
-Defaults are those of the dataclasses below. The groups have none: a file names every
-group's replicas. What does not fit is refused, in one line.
+The dataclasses below hold the defaults. Groups have no default: the file must list
+every group's replicas. An invalid file is rejected with a one-line error.
 """
 
 from __future__ import annotations
@@ -45,12 +45,12 @@ Prefer = Literal["lexical", "none"]
 
 @dataclass(frozen=True)
 class Timing:
-    """Durations, in seconds.
+    """The ``[timing]`` section. Durations are in seconds.
 
-    :ivar heartbeat: between a leader's heartbeats.
-    :ivar election_timeout: silence after which a follower may campaign.
-    :ivar request_timeout: how long a call may wait for its outcome.
-    :ivar log_kept: entries kept behind a snapshot.
+    :ivar heartbeat: the interval between a leader's heartbeats.
+    :ivar election_timeout: the silence after which a follower may start an election.
+    :ivar request_timeout: the longest that a call waits for its result.
+    :ivar log_kept: the number of applied entries that compaction leaves in the log.
     """
 
     heartbeat: float = 0.1
@@ -61,11 +61,12 @@ class Timing:
 
 @dataclass(frozen=True)
 class Tls:
-    """PEM files for TLS between the cluster's processes.
+    """The PEM files for TLS between the cluster's processes.
 
-    Paths may contain ``{replica}``, which stands for the name of each.
+    ``{replica}`` in a path is replaced with the replica's name.
 
-    :ivar mode: ``offered`` to those who take it, or ``required`` of other machines.
+    :ivar mode: ``offered`` makes TLS optional; ``required`` enforces it for connections
+        from other machines.
     """
 
     mode: Literal["offered", "required"]
@@ -76,7 +77,7 @@ class Tls:
 
 @dataclass(frozen=True)
 class Backups:
-    """How often a backup is made into a folder, and how many stay there."""
+    """The ``[backup]`` section: the folder, interval and number of backups kept."""
 
     folder: Path
     hours: int
@@ -85,27 +86,28 @@ class Backups:
 
 @dataclass(frozen=True)
 class Configuration:
-    """All that a file says, its defaults filled in.
+    """The parsed configuration file, with defaults filled in.
 
-    :ivar data: the folder of the replicas' files.
+    :ivar data: the folder of the replicas' databases.
     :ivar logs: the folder of the log files.
-    :ivar prefer: whether the lexically smallest address should lead.
-    :ivar secret: what replicas and balancers prove that they know; empty where unset.
-    :ivar other_secret: what they may prove as well, while one takes another's place.
+    :ivar prefer: whether the replica with the lexically smallest address should lead.
+    :ivar secret: the shared secret that authenticates cluster processes; empty if
+        unset.
+    :ivar other_secret: a second accepted secret, for use during rotation.
     :ivar admin_listen: a server endpoint string, or None for no admin port.
-    :ivar chaos: whether faults beyond kill, start and restart may be injected.
-    :ivar console_listen: as ``admin_listen``, for HTTP and WebSocket.
-    :ivar metrics_token: what opens ``/metrics`` to other machines, as a bearer token.
-    :ivar proxies: addresses and networks that may say for whom they ask the console.
-    :ivar pictures: the folder of items' pictures, which several consoles may share.
-    :ivar tls_files: what is said of its files, whether TLS is spoken or not.
-    :ivar engine: where PostgreSQL has the groups' objects, as libpq takes it; None
-        where replicas have them.
-    :ivar shop: what it is called, and on which terms it sells.
-    :ivar webhooks: the programs that are told what becomes of orders.
-    :ivar mail: how people are.
-    :ivar backups: where they are made, or None.
-    :ivar listen: where replicas listen, or None for their own addresses.
+    :ivar chaos: whether faults other than kill, start and restart may be injected.
+    :ivar console_listen: a server endpoint string, or None for no console.
+    :ivar metrics_token: the bearer token with which other machines may read
+        ``/metrics``.
+    :ivar proxies: the addresses and networks of trusted reverse proxies.
+    :ivar pictures: the folder of item pictures, which several consoles may share.
+    :ivar tls_files: the configured certificate, key and authority, even if TLS is off.
+    :ivar engine: a PostgreSQL connection URI, or None to store data in replicas.
+    :ivar shop: the ``[shop]`` section.
+    :ivar webhooks: the webhooks that receive order events.
+    :ivar mail: the outgoing mail settings, or None.
+    :ivar backups: the settings for scheduled backups, or None.
+    :ivar listen: the replicas' bind addresses, or None to bind the advertised ones.
     :ivar source: the file's name, for messages.
     :ivar warnings: one line for each setting that is valid but probably a mistake.
     """
@@ -138,36 +140,36 @@ class Configuration:
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
-        """What is accepted; the first is what this process proves to know."""
+        """The accepted secrets. This process authenticates with the first."""
         if self.other_secret is None:
             return (self.secret,)
         return self.secret, self.other_secret
 
     @property
     def receivers(self) -> tuple[str, ...]:
-        """Who is told what becomes of orders, as the log calls them."""
+        """The names of the order event subscribers, as stored in the log."""
         return names(self.webhooks, self.mail)
 
     @property
     def picture_folder(self) -> Path:
-        """Where items' pictures are."""
+        """The folder of item pictures, with the default applied."""
         return self.pictures or self.data / "pictures"
 
     @property
     def mails_links(self) -> bool:
-        """Whether whoever forgets a password gets mail: a link needs an address."""
+        """Whether password reset links can be mailed, which needs the shop's URL."""
         return self.mail is not None and self.shop.url is not None
 
     @property
     def operator_password_file(self) -> Path:
-        """Where the operator's first password is put, if none is configured."""
+        """The file for the operator's generated password, if none is configured."""
         return self.data / "operator-password"
 
 
 def load(path: Path | None = None) -> Configuration:
-    """Read a file; by default ``./cartnet.ini``, else the packaged demo's.
+    """Load a file: by default ``./cartnet.ini``, or else the packaged demo.
 
-    :raises ConfigurationError: if it cannot be read or used.
+    :raises ConfigurationError: if the file is unreadable or invalid.
     """
     if path is None:
         path = Path(FILE_NAME)
@@ -192,9 +194,9 @@ def load(path: Path | None = None) -> Configuration:
 
 
 def read_again(configuration: Configuration) -> Configuration:
-    """Take from a configuration's file what may change while a process runs.
+    """Re-read the file and update the settings that can change at run time.
 
-    :raises ConfigurationError: if the file, whatever is wrong in it, cannot be used.
+    :raises ConfigurationError: if any part of the file is invalid.
     """
     found = load(Path(configuration.source))
     renewed = replace(
@@ -203,16 +205,15 @@ def read_again(configuration: Configuration) -> Configuration:
         chaos=found.chaos,
         metrics_token=found.metrics_token,
     )
-    # The command may have put the admin port elsewhere.
+    # Check again, because --admin may have overridden the file's admin endpoint.
     check_exposure(renewed)
     return renewed
 
 
 def parse(text: str, source: str) -> Configuration:
-    """Make a configuration of an ini file's text; ``source`` names it in errors.
+    """Parse the text of an ini file. ``source`` names the file in errors.
 
-    :raises ConfigurationError: one line: the file, section, key, value and what was
-        expected.
+    :raises ConfigurationError: with the file, section, key, value and expected form.
     """
     sections = sections_of(text, source)
     cluster = sections["cluster"]
@@ -260,7 +261,7 @@ def parse(text: str, source: str) -> Configuration:
 
 
 def _groups(sections: dict[str, Section]) -> tuple[Group, ...]:
-    """The balancers, the shards by number, the inventory."""
+    """Return the groups in order: balancers, shards by number, inventory."""
 
     def group(section: str, name: str, kind: Kind) -> Group:
         return group_of_addresses(name, kind, sections[section].addresses("replicas"))
@@ -280,11 +281,11 @@ def _groups(sections: dict[str, Section]) -> tuple[Group, ...]:
 
 
 _ENGINE: Final = re.compile(r"postgres(ql)?://([^%\s]|%[0-9A-Fa-f]{2})+")
-"""What libpq would refuse it would quote, with the password."""
+"""Reject malformed URIs early, because libpq's error would quote the password."""
 
 
 def _engine(cluster: Section) -> str | None:
-    """Where a database is that has the groups' objects, if one has."""
+    """Return the PostgreSQL connection URI, or None if it is not set."""
     target = cluster.text("engine", "-")
     if target == "-":
         return None
@@ -294,7 +295,7 @@ def _engine(cluster: Section) -> str | None:
 
 
 def _fronts(sections: dict[str, Section]) -> tuple[Group, ...]:
-    """The groups where a database has their objects: balancers alone listen."""
+    """Return the groups for PostgreSQL, where only the balancers have members."""
     shards = [name for name in sections if name.startswith("shard:")] or ["shard:s1"]
     shards.sort(key=lambda name: int(name.removeprefix("shard:s")))
     addresses = sections["balancer"].addresses("replicas")
@@ -360,7 +361,7 @@ def _tls(cluster: Section) -> Tls | None:
     values = [cluster.text(key, "-") for key in _TLS_KEYS]
     mode = cluster.choice("tls", "off", ("off", "offered", "required"))
     if mode == "off":
-        return None  # Release 0.1.0 reads the others, and encrypts nothing.
+        return None  # Release 0.1.0 accepts the TLS file keys but never encrypts.
     for key, value in zip(_TLS_KEYS, values, strict=True):
         if value == "-":
             cluster.refuse(
@@ -371,9 +372,9 @@ def _tls(cluster: Section) -> Tls | None:
 
 
 def check_places(configuration: Configuration) -> None:
-    """Refuse two users of one ``host:port``.
+    """Check that no two listeners use the same ``host:port``.
 
-    :raises ConfigurationError: naming both.
+    :raises ConfigurationError: naming both listeners.
     """
     taken: dict[tuple[str, int], str] = {}
 
@@ -399,9 +400,9 @@ def check_places(configuration: Configuration) -> None:
 
 
 def check_exposure(configuration: Configuration) -> None:
-    """Refuse to be reachable from other machines without a secret or a password.
+    """Check that every port open to other machines has a secret or password.
 
-    :raises ConfigurationError: saying which address, and what is missing.
+    :raises ConfigurationError: naming the address and the missing setting.
     """
     source = configuration.source
     members = [

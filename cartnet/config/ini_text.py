@@ -1,4 +1,4 @@
-"""The text of a configuration file, as editors save it and people type it."""
+"""Decodes configuration files and detects common typing mistakes."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ _UNPRINTABLE_CATEGORIES: Final = frozenset({"Cc", "Cs", "Zl", "Zp"})
 _DIRECTION_OVERRIDES: Final = "\N{LEFT-TO-RIGHT OVERRIDE}\N{RIGHT-TO-LEFT OVERRIDE}"
 
 _COMMENT: Final = re.compile(r"[ \t]([#;])(?![0-9])")
-"""A digit is exempt because "Suite #4" is an address."""
+"""Matches an inline comment, but not a number as in the address "Suite #4"."""
 
 _QUOTED: Final = re.compile(r"""(?s)"[^"]*"|'[^']*'""")
 
 
 def decode(content: bytes) -> str:
-    """Decode a file: UTF-16 if its byte order mark says so, otherwise UTF-8.
+    """Decode a file as UTF-16 if it has that byte order mark, otherwise as UTF-8.
 
     :raises ValueError: with the number of the first line that cannot be decoded.
     """
@@ -59,7 +59,7 @@ def first_unprintable(text: str) -> str | None:
 
 
 def likely_mistake(value: str) -> str | None:
-    """Describe syntax of other file formats that is part of the value here.
+    """Describe an inline comment or quotes that have become part of ``value``.
 
     The description never quotes the value, which may be a secret.
     """

@@ -1,4 +1,4 @@
-"""``[webhook:...]`` and ``[mail]``: who is told what becomes of orders."""
+"""The ``[webhook:NAME]`` and ``[mail]`` sections: order event subscribers."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 PREFIX: Final = "webhook:"
 CUSTOMERS: Final = "mail to customers"
 OWNER: Final = "mail to the owner"
-"""What the log calls those who are told."""
+"""The two mail subscribers' names, which are stored in the replicated log."""
 
 Tls = Literal["starttls", "tls", "none"]
 
@@ -28,12 +28,12 @@ _ADDRESS: Final = re.compile(r"[!-?A-~]+@[!-?A-~]+")
 _HOST: Final = re.compile(
     r"[A-Za-z0-9._-]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*"
 )
-"""A name, or an address of either kind; a port has a key of its own."""
+"""A host name, IPv4 address or IPv6 address, without a port."""
 
 
 @dataclass(frozen=True)
 class Webhook:
-    """A program that gets every event by POST."""
+    """A URL that receives every order event in a signed POST request."""
 
     name: str
     url: str = field(repr=False)
@@ -42,10 +42,10 @@ class Webhook:
 
 @dataclass(frozen=True)
 class Mail:
-    """The server that takes mail, and who writes to whom.
+    """The ``[mail]`` section: the SMTP server and the shop's addresses.
 
-    :ivar sender: the address that mail comes from.
-    :ivar owner: who hears of each order that is placed, or None.
+    :ivar sender: the ``From`` address.
+    :ivar owner: the address that is notified of each new order, or None.
     """
 
     server: str
@@ -58,16 +58,16 @@ class Mail:
 
 
 def names(webhooks: tuple[Webhook, ...], mail: Mail | None) -> tuple[str, ...]:
-    """Return what the log calls all who are to be told."""
+    """Return the names of all configured subscribers."""
     hooks = [f"{PREFIX}{webhook.name}" for webhook in webhooks]
     people = [] if mail is None else [CUSTOMERS, *([OWNER] if mail.owner else [])]
     return (*hooks, *people)
 
 
 def webhooks_of(sections: Mapping[str, Section]) -> tuple[Webhook, ...]:
-    """Read all webhooks' sections, by name.
+    """Parse all ``[webhook:NAME]`` sections, sorted by name.
 
-    :raises cartnet.config.sections.ConfigurationError: a value is of no use.
+    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
     return tuple(
         _webhook(name.removeprefix(PREFIX), sections[name])
@@ -94,9 +94,9 @@ def _webhook(name: str, section: Section) -> Webhook:
 
 
 def mail_of(section: Section) -> Mail | None:
-    """Read the section; None where it names no server.
+    """Parse ``[mail]``, or return None if it names no server.
 
-    :raises cartnet.config.sections.ConfigurationError: a value is of no use.
+    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
     server = section.text("server", "-")
     if server == "-":

@@ -1,8 +1,9 @@
-"""The original's command line: one replica, by its port and its peers.
+"""Configures a single replica with ``--port`` and ``--peers``.
 
-``--role shard --shard shard1 --host localhost --port 5005 --peers
-localhost:5006,localhost:5007 --db db/s1r0.db``: the group's members are this address
-and its peers, and every process names them alike, by their lexical order.
+An example is ``--role shard --shard shard1 --host localhost --port 5005 --peers
+localhost:5006,localhost:5007 --db db/s1r0.db``. The group consists of this address and
+its peers. Members are numbered in the lexical order of their addresses, so all
+processes agree on the names.
 """
 
 from __future__ import annotations
@@ -27,10 +28,10 @@ def regrouped(
     kinds: tuple[Kind, ...],
     shard: str | None,
 ) -> tuple[Configuration, str]:
-    """Put this replica and its peers in place of a group's members.
+    """Replace a group's configured members with this replica and its peers.
 
-    :returns: the configuration with that group, and this replica's name.
-    :raises OptionError: if the options do not make up a group.
+    :returns: the updated configuration, and this replica's name.
+    :raises OptionError: if the options do not describe a valid group.
     """
     if wanted.port is None:
         refuse("--peers", ",".join(wanted.peers or ()), "goes with --port N")
@@ -50,7 +51,7 @@ def regrouped(
 
 
 def _own_address(host: str | None, port: int, peers: tuple[str, ...]) -> str:
-    """This replica's address: on the given host, else on that which its peers share."""
+    """Return this replica's address. The host defaults to that of its peers."""
     hosts = set()
     for peer in peers:
         try:
@@ -72,7 +73,7 @@ def _own_address(host: str | None, port: int, peers: tuple[str, ...]) -> str:
 def _group(
     kind: Kind, shard: str | None, address: str, peers: tuple[str, ...]
 ) -> Group:
-    """The group of an address and its peers, named in their lexical order."""
+    """Build the group of ``address`` and its peers, named in lexical order."""
     addresses = (address, *peers)
     if len({place(*split(each)) for each in addresses}) != len(addresses):
         why = f"expected the other members, each once; this one is {address}"

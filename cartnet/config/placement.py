@@ -1,4 +1,4 @@
-"""What one process runs: what its command asks for, held against the configuration."""
+"""Decides what one process runs, from its options and the configuration."""
 
 from __future__ import annotations
 
@@ -16,24 +16,26 @@ from cartnet.replication.cluster.endpoint_strings import listening
 from cartnet.replication.cluster.topology import Kind, Member
 
 FindHere: TypeAlias = Callable[[Collection[str]], Mapping[str, str]]
-"""Says which of these hosts (bare, no brackets) are this machine, each with an address
-to listen on."""
+"""Maps those of the given hosts (without brackets) that are this machine to a local
+address to bind.
+"""
 
 
 @dataclass(frozen=True)
 class Plan:
-    """What this process runs.
+    """The replicas and ports that this process runs.
 
-    :ivar replicas: the names of the replicas here, group after group.
-    :ivar databases: the files of those replicas that are not at their usual place.
+    :ivar replicas: the names of the local replicas, ordered by group.
+    :ivar databases: the database paths that differ from the default, by replica.
     :ivar admin: the admin port's endpoint string, or None for no admin port.
-    :ivar admin_given: whether ``--admin`` named it, so that it must be had.
+    :ivar admin_given: whether ``--admin`` was given, which makes a failure to bind the
+        admin port fatal.
     :ivar console: the console's endpoint string, or None for no console.
-    :ivar processes: whether each replica has an operating-system process of its own.
-    :ivar host_given: whether ``--host`` said which host of the configuration this is.
-    :ivar interfaces: for the hosts of those replicas, the addresses of this machine
-        that they listen on; a host that is missing is such an address itself.
-    :ivar regrouped: the name of the group whose members the command line gave.
+    :ivar processes: whether each replica runs in its own process.
+    :ivar host_given: whether ``--host`` was given.
+    :ivar interfaces: the local address to bind for each of the replicas' hosts. A host
+        that is not listed is bound directly.
+    :ivar overridden_group: the name of the group whose members came from ``--peers``.
     """
 
     configuration: Configuration
@@ -49,21 +51,22 @@ class Plan:
 
     @property
     def whole(self) -> bool:
-        """Whether every replica of the cluster is here."""
+        """Whether this process runs every replica of the cluster."""
         return self.replicas == self.configuration.topology.names
 
     @property
     def bound(self) -> dict[str, tuple[str, int]]:
-        """Where ``[cluster] listen`` has the replicas here listen, by address."""
+        """The ``[cluster] listen`` address of each local replica, by advertised
+        address.
+        """
         listen, topology = self.configuration.listen, self.configuration.topology
         addresses = [topology.member(name).address for name in self.replicas]
         return {each: listen.of(each) for each in addresses} if listen else {}
 
     def options(self, replica_name: str) -> tuple[str, ...]:
-        """What a process that runs this one replica is told besides its name.
+        """Return the options, except ``--replica``, for a process with one replica.
 
-        The replica may be another host's: it is then told where it is, not where this
-        process is.
+        If the replica is on another host, the options name that host, not this one.
         """
         configuration = self.configuration
         return (
@@ -74,7 +77,7 @@ class Plan:
         )
 
     def _placing(self, replica_name: str) -> tuple[str, ...]:
-        """The options that put a replica where it belongs, but for ``--replica``."""
+        """Return the options that give a replica's host and, if needed, its peers."""
         group = self.configuration.topology.group_of(replica_name)
         host, port = split(group.member(replica_name).address)
         placing = ("--host", host) if self.host_given else ()
@@ -88,7 +91,7 @@ class Plan:
         )
 
     def database(self, replica_name: str) -> Path:
-        """The SQLite file of a replica."""
+        """Return the path of a replica's SQLite file."""
         usual = self.configuration.data / f"{replica_name}.db"
         return self.databases.get(replica_name, usual)
 
@@ -96,10 +99,10 @@ class Plan:
 def make_plan(
     wanted: Wanted, configuration: Configuration, find_here: FindHere
 ) -> Plan:
-    """Decide which replicas this process runs, and with what.
+    """Decide which replicas and ports this process runs.
 
-    :raises OptionError: if an option is unknown here or contradicts another one.
-    :raises ConfigurationError: if what follows from the options is contradictory.
+    :raises OptionError: if an option has an unknown value or conflicts with another.
+    :raises ConfigurationError: if the options make the configuration invalid.
     """
     configuration = _overridden(wanted, configuration)
     kinds = _kinds(wanted.roles)
@@ -135,7 +138,7 @@ def make_plan(
         configuration,
         replicas,
         databases,
-        # Without a replica there is nothing for it to kill here.
+        # A process without replicas has nothing to administer.
         admin=configuration.admin_listen if replicas or wanted.admin else None,
         admin_given=wanted.admin is not None,
         console=console,
@@ -147,7 +150,7 @@ def make_plan(
 
 
 def _overridden(wanted: Wanted, configuration: Configuration) -> Configuration:
-    """The configuration with the command's endpoints and folders."""
+    """Return the configuration with the command line's endpoints and folders."""
     return replace(
         configuration,
         admin_listen=_endpoint("--admin", wanted.admin, configuration.admin_listen),
@@ -160,7 +163,7 @@ def _overridden(wanted: Wanted, configuration: Configuration) -> Configuration:
 
 
 def _endpoint(option: str, given: str | None, configured: str | None) -> str | None:
-    """Where to listen: as the option says, else as the configuration does."""
+    """Return the option's endpoint if it was given, else the configured one."""
     if given is None:
         return configured
     if given == "none":
@@ -173,7 +176,7 @@ def _endpoint(option: str, given: str | None, configured: str | None) -> str | N
 
 
 def _console(wanted: Wanted, configuration: Configuration) -> str | None:
-    """The endpoint of the console, where this process serves one."""
+    """Return the console's endpoint, or None if this process serves no console."""
     listen = configuration.console_listen
     one_replica = wanted.replicas or wanted.port is not None or wanted.peers is not None
     asked = CONSOLE in wanted.roles
@@ -200,7 +203,7 @@ def _kinds(roles: tuple[str, ...]) -> tuple[Kind, ...]:
 def _shard(
     wanted: Wanted, configuration: Configuration, kinds: tuple[Kind, ...]
 ) -> str | None:
-    """The name of the one shard that is asked for; ``shard1`` is ``s1``."""
+    """Return the shard that ``--shard`` selects. ``shard1`` is an alias of ``s1``."""
     if wanted.shard is None:
         return None
     if kinds == KINDS or "shard" not in kinds:
@@ -223,7 +226,7 @@ def _placed(
     shard: str | None,
     find_here: FindHere,
 ) -> tuple[str, ...]:
-    """The replicas that the configuration places here."""
+    """Return the selected replicas that are configured for this host."""
     topology = configuration.topology
     members = [
         member

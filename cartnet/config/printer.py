@@ -1,4 +1,4 @@
-"""The configuration in force, as the text of a file that says the same."""
+"""Prints the effective configuration as an equivalent ini file."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _TOKEN_AS_USER: Final = re.compile(r"(?<=://)[^/?#:]+(?=@)")
 
 
 def to_ini(configuration: Configuration) -> str:
-    """Write every value, defaults too; secrets and passwords only as ``(set)``."""
+    """Format every setting, including defaults. Secrets appear as ``(set)``."""
     timing, tls = configuration.timing, configuration.tls
     certificate, key, authority = configuration.tls_files
     sections: dict[str, dict[str, str | None]] = {
@@ -41,7 +41,7 @@ def to_ini(configuration: Configuration) -> str:
         },
     }
     for group in configuration.topology.groups:
-        # Where a database has the objects there are none.
+        # With PostgreSQL, only the balancers have replicas.
         sections[group.section] = {"replicas": group.line or None}
     sections["console"] = {
         "listen": configuration.console_listen or "none",
@@ -111,21 +111,21 @@ def _whole(number: int | None) -> str | None:
 
 
 def _without_password(engine: str | None) -> str | None:
-    """Where a database is, but not what opens it."""
+    """Mask the password in a URL."""
     return engine and _PASSWORD.sub(rf"\1\2{SET}", engine)
 
 
 def _number(seconds: float) -> str:
-    """Seconds without an exponent, which a file may not have."""
+    """Format seconds without an exponent, which the parser would reject."""
     return f"{seconds:.9f}".rstrip("0").rstrip(".")
 
 
 def _section(name: str, values: dict[str, str | None]) -> str:
-    """One section's lines; a value that is None has none."""
+    """Format one section, omitting keys whose value is None."""
     lines = [f"{key} = {value}\n" for key, value in values.items() if value is not None]
     return f"[{name}]\n{''.join(lines)}"
 
 
 def _lines(text: str | None) -> str | None:
-    """A value goes on in deeper lines."""
+    """Indent the continuation lines of a multi-line value."""
     return text.replace("\n", "\n    ") if text else None

@@ -1,4 +1,4 @@
-"""An ini file's sections, read value by value, with errors that say what to do."""
+"""Splits an ini file into sections and validates their values."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ _WEBHOOK_SECTION: Final = re.compile(r"webhook:[A-Za-z0-9._-]{1,64}")
 _URL: Final = re.compile(r"https?://[!-~]+")
 
 SET: Final = "(set)"
-"""What is shown in place of a secret; never accepted as one."""
+"""The placeholder that is printed for a secret. It is rejected as a secret."""
 
 SECRET_KEYS: Final = frozenset(
     {"secret", "other_secret", "password", "metrics_token", "engine"}
@@ -94,7 +94,7 @@ _FLAGS: Final = {
 
 
 class ConfigurationError(Exception):
-    """The configuration cannot be used; one line that says where, what and why."""
+    """An invalid configuration. The message is one line that locates the problem."""
 
     @override
     def __str__(self) -> str:
@@ -103,20 +103,20 @@ class ConfigurationError(Exception):
 
 
 def shown(text: str) -> str:
-    """Text as it may stand in a message: escaped where a terminal would obey it."""
+    """Return ``text`` for a message, as a ``repr`` if it is not printable."""
     return text if text.isprintable() else repr(text)
 
 
 def is_url(text: str) -> bool:
-    """Whether a text is an address of the web."""
+    """Return whether ``text`` is an HTTP or HTTPS URL."""
     return _URL.fullmatch(text) is not None
 
 
 class Section:
-    """The keys and values of one section.
+    """The keys and values of one section, with typed accessors.
 
-    Every method raises :class:`ConfigurationError`, which names the file, the section,
-    the key, the value and what was expected.
+    An accessor raises :class:`ConfigurationError` for an invalid value. The error names
+    the file, section, key and value, and says what was expected.
 
     :ivar warnings: one line for each value that is accepted but probably a mistake.
     """
@@ -132,7 +132,7 @@ class Section:
         self.warnings.append(f"{self.source}: [{self.name}] {key}: {problem}")
 
     def warn_of_mistakes(self, known: tuple[str, ...]) -> None:
-        """Warn of values that have swallowed a comment, quotes or an indented key."""
+        """Warn about values that include a comment, quotes or an indented key."""
         for key, value in self._values.items():
             if mistake := likely_mistake(value):
                 self.warn(key, mistake)
@@ -146,7 +146,7 @@ class Section:
                     )
 
     def only(self, known: tuple[str, ...]) -> None:
-        """Refuse keys that are not ``known``."""
+        """Reject any key that is not in ``known``."""
         for key in self._values:
             if key not in known:
                 meant = get_close_matches(key.lower(), known, n=1)
@@ -156,9 +156,9 @@ class Section:
                 )
 
     def refuse(self, key: str, expected: str) -> NoReturn:
-        """Refuse the value of ``key``."""
+        """Raise a :class:`ConfigurationError` for the value of ``key``."""
         value = repr(self._values[key]) if key in self._values else "(nothing)"
-        # A misspelt key may hold a secret as well as the right one.
+        # Also hide the value of a misspelt secret key.
         hides = get_close_matches(key.lower(), SECRET_KEYS) or "://" in value
         if key in self._values and hides:
             value = "(not shown)"
@@ -169,7 +169,7 @@ class Section:
         )
 
     def text(self, key: str, default: str) -> str:
-        """A text of one line, not empty."""
+        """Return one non-empty line of printable text."""
         value = self._values.get(key, default)
         if not value or "\n" in value:
             self.refuse(key, "expected one line of printable text, not empty")
@@ -178,14 +178,14 @@ class Section:
         return value
 
     def lines(self, key: str) -> str:
-        """A text of one line or more; no such key is an empty one."""
+        """Return printable text that may span lines; empty if the key is absent."""
         value = self._values.get(key, "").strip("\n")
         if character := first_unprintable(value.replace("\n", "")):
             self.refuse(key, f"expected lines of printable text, not {character}")
         return value
 
     def path(self, key: str, default: str) -> Path:
-        """A file or folder. If the locale cannot encode its name, UTF-8 is used."""
+        """Return a path. If the locale cannot encode it, UTF-8 is used."""
         value = self.text(key, default)
         encoding = sys.getfilesystemencoding()
         try:
@@ -195,21 +195,21 @@ class Section:
         return Path(value)
 
     def name_text(self, key: str, default: str) -> str:
-        """A name that is safe in a file name and on a line."""
+        """Return an identifier that is safe in file names and protocol lines."""
         value = self.text(key, default)
         if not re.fullmatch(r"[A-Za-z0-9._-]{1,64}", value):
             self.refuse(key, "expected 1 to 64 of A-Z a-z 0-9 . _ -")
         return value
 
     def choice(self, key: str, default: str, choices: tuple[str, ...]) -> str:
-        """One of a few words."""
+        """Return one of ``choices``."""
         value = self._values.get(key, default)
         if value not in choices:
             self.refuse(key, f"expected {' or '.join(choices)}")
         return value
 
     def flag(self, key: str, default: bool) -> bool:
-        """Yes or no."""
+        """Return a boolean, written as yes/no, true/false, on/off or 1/0."""
         value = self._values.get(key)
         if value is None:
             return default
@@ -218,7 +218,7 @@ class Section:
         return _FLAGS[value.lower()]
 
     def seconds(self, key: str, default: float, least: float, most: float) -> float:
-        """A duration."""
+        """Return a duration in seconds within the given bounds."""
         value = self._values.get(key)
         if value is None:
             return default
@@ -227,7 +227,7 @@ class Section:
         return float(value)
 
     def whole(self, key: str, default: int, least: int, most: int) -> int:
-        """A whole number."""
+        """Return a non-negative integer within the given bounds."""
         value = self._values.get(key)
         if value is None:
             return default
@@ -236,23 +236,25 @@ class Section:
         return int(value)
 
     def has(self, key: str) -> bool:
-        """Whether the file says anything of it."""
+        """Return whether ``key`` is set."""
         return key in self._values
 
     def whole_or_none(self, key: str, least: int, most: int) -> int | None:
-        """A whole number; no such key is None."""
+        """Return an integer within the given bounds, or None if the key is absent."""
         return self.whole(key, 0, least, most) if key in self._values else None
 
     def url(self, key: str) -> str | None:
-        """An address of the web; no such key is None."""
+        """Return an HTTP or HTTPS URL, or None if the key is absent."""
         value = self._values.get(key)
         if value is not None and not is_url(value):
             self.refuse(key, "expected https://... or http://...")
         return value
 
     def addresses(self, key: str) -> tuple[str, ...]:
-        """One or more addresses ``host:port``, with blanks between them; ``-`` keeps
-        the place of one that was removed."""
+        """Return a space-separated list of ``host:port`` addresses.
+
+        A ``-`` stands for a removed replica.
+        """
         addresses = tuple(self._values.get(key, "").split())
         given = [address for address in addresses if address != VACANT]
         if not given:
@@ -265,7 +267,7 @@ class Section:
         return addresses
 
     def listen(self, key: str) -> str | None:
-        """A server endpoint string; ``none``, or no such key, is None."""
+        """Return a server endpoint string, or None if it is ``none`` or absent."""
         value = self._values.get(key, "none")
         if value == "none":
             return None
@@ -280,7 +282,7 @@ class Section:
         return value
 
     def secret(self, key: str, least: int = 1, most: int | None = None) -> str | None:
-        """A secret or a password, ``least`` to ``most`` characters."""
+        """Return a secret of the given length, or None if the key is absent."""
         value = self._values.get(key)
         if value is None:
             return None
@@ -294,7 +296,7 @@ class Section:
         return value
 
     def token(self, key: str) -> str | None:
-        """A secret that a header of HTTP can carry."""
+        """Return a secret that is valid in an HTTP header."""
         value = self.secret(key)
         if value is not None and not _TOKEN.fullmatch(value):
             self.refuse(key, "expected ASCII letters, digits and signs, without blanks")
@@ -302,10 +304,9 @@ class Section:
 
 
 def sections_of(text: str, source: str) -> dict[str, Section]:
-    """Split an ini file into its sections; those of ``KEYS`` are always there.
+    """Split an ini file into sections. Those in ``KEYS`` are always present.
 
-    :raises ConfigurationError: for a text that is no ini file, and for sections and
-        keys that nobody knows.
+    :raises ConfigurationError: for invalid syntax or an unknown section or key.
     """
     sections = {name: Section(source, name, {}) for name in KEYS}
     for name, values in read_ini(with_line_feeds(text), source).items():
@@ -326,10 +327,10 @@ def sections_of(text: str, source: str) -> dict[str, Section]:
 
 
 def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
-    """Read ``[section]``, ``key = value``, and deeper lines that a value goes on in.
+    """Parse ``[section]`` headers, ``key = value`` lines and continuation lines.
 
-    The standard library's parser understands the same, but takes time that grows with
-    the square of a line's blanks, and of the lines that are wrong.
+    ``configparser`` accepts the same syntax, but takes quadratic time in the whitespace
+    of a line and in the number of invalid lines.
     """
     sections: dict[str, dict[str, list[str]]] = {}
     section: dict[str, list[str]] | None = None

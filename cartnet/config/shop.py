@@ -1,4 +1,4 @@
-"""``[shop]``: on which terms it sells, and what it asks of those who buy."""
+"""The ``[shop]`` section: the shop's identity, terms of sale and rate limits."""
 
 from __future__ import annotations
 
@@ -23,24 +23,24 @@ if TYPE_CHECKING:
     from cartnet.config.sections import Section
 
 ASKED: Final = ("name", "email", "address", "phone", "note")
-"""What a shop may ask of those who buy."""
+"""The customer details that ``ask`` can request at checkout."""
 
 ALL_CALLS: Final = "all"
 PerMinute = tuple[tuple[str, int], ...]
-"""Calls, or :data:`ALL_CALLS`, each with how many of them a minute may have."""
+"""Pairs of a call name (or :data:`ALL_CALLS`) and its limit per minute."""
 
 _RATE: Final = re.compile(r"([0-9]{1,2})(?:[.,]([0-9]{1,2}))?")
 
 
 @dataclass(frozen=True)
 class Terms:
-    """What each order is sold on.
+    """The payment, shipping and tax terms that apply to each order.
 
-    :ivar payment_seconds: for so long stock is held until it is paid; 0 where that is
-        nobody's business here.
-    :ivar shipping: what it costs to send, or None where nothing is said of it.
-    :ivar shipping_free_from: what the lines have to come to for none, or None.
-    :ivar tax: in hundredths of a per cent of net prices, or None.
+    :ivar payment_seconds: how long stock is held for an unpaid order; 0 if the shop
+        does not track payment.
+    :ivar shipping: the shipping fee, or None if it is not configured.
+    :ivar shipping_free_from: the subtotal from which shipping is free, or None.
+    :ivar tax: the tax rate in hundredths of a per cent of net prices, or None.
     """
 
     payment_seconds: int = 0
@@ -50,30 +50,30 @@ class Terms:
 
     @property
     def special(self) -> bool:
-        """Whether an order without them would be another one."""
+        """Whether any term differs from its default."""
         return self != Terms()
 
 
 @dataclass(frozen=True)
 class Shop:
-    """All that ``[shop]`` says.
+    """The ``[shop]`` section.
 
-    :ivar currency: the ISO 4217 code of that of all prices, or None.
-    :ivar decimals: of an amount as people write it; None where that depends on the
+    :ivar currency: the ISO 4217 code of all prices, or None.
+    :ivar decimals: the number of decimals in amounts; None if that depends on the
         release that created the shop (:mod:`cartnet.shop.pricing.shop_currency`).
-    :ivar address: the seller's, in lines.
-    :ivar guests: whether people may buy without an account.
-    :ivar pages: names and addresses of its imprint, terms and the like.
-    :ivar accept: the one of these that a shopper has to accept.
-    :ivar url: where people find the shop, for links in mails.
-    :ivar payment_url: where the page sends who has to pay, with the order's id behind.
-    :ivar payment_text: how else to pay, for people: a bank account, say.
-    :ivar ask: what a checkout is asked for, of :data:`ASKED`.
-    :ivar unpaid_pieces: so many of an item are held for a customer who has not paid, or
-        None where that has no bound.
-    :ivar idle_minutes: a session ends that is not used for so long, or None.
-    :ivar address_limit: how often one address may call.
-    :ivar account_limit: how often one customer may.
+    :ivar address: the seller's postal address, which may span lines.
+    :ivar guests: whether customers may buy without an account.
+    :ivar pages: the name and URL of each legal page, such as the terms of sale.
+    :ivar accept: the name of the page that a customer must accept at checkout.
+    :ivar url: the shop's public URL, for links in mails.
+    :ivar payment_url: the payment page. The order's id is appended to it.
+    :ivar payment_text: payment instructions for customers, such as bank details.
+    :ivar ask: the :data:`CHECKOUT_FIELDS` that the checkout form requests.
+    :ivar unpaid_pieces: the most units of an item held for one customer's unpaid
+        orders, or None for no limit.
+    :ivar idle_minutes: the idle timeout of sessions, or None.
+    :ivar address_limit: the rate limits per client address.
+    :ivar account_limit: the rate limits per account.
     """
 
     name: str = "cartnet"
@@ -96,14 +96,14 @@ class Shop:
 
     @property
     def needs(self) -> tuple[str, ...]:
-        """What a checkout has to bring: a note is for those who have one."""
+        """The fields that a checkout must supply. A note is always optional."""
         return tuple(name for name in self.ask if name != "note")
 
 
 def shop_of(section: Section) -> Shop:
-    """Read the section.
+    """Parse the ``[shop]`` section.
 
-    :raises cartnet.config.sections.ConfigurationError: a value is of no use.
+    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
     outside = section.choice("payment", "none", ("none", "outside")) == "outside"
     minutes = section.whole(
@@ -162,7 +162,7 @@ def _decimals(section: Section, currency: str | None) -> int | None:
 
 
 def _check_payment(section: Section, *, outside: bool) -> None:
-    """Warn of settings with which customers cannot pay."""
+    """Warn about settings that would keep customers from paying."""
     ways = [key for key in ("payment_text", "payment_url") if section.has(key)]
     if ways and not outside:
         section.warn(
@@ -191,12 +191,12 @@ def _per_minute(section: Section, key: str) -> PerMinute:
 
 
 def per_minute_text(rates: PerMinute) -> str | None:
-    """Return limits as the section has them."""
+    """Format rate limits in the syntax of the configuration file."""
     return " ".join(f"{call}={most}" for call, most in rates) or None
 
 
 def _pages(section: Section) -> tuple[tuple[str, str], ...]:
-    """Read lines of a name and an address each."""
+    """Parse ``pages``: one name and URL per line."""
     pages = []
     for line in section.lines("pages").splitlines():
         name, _, url = line.rpartition(" ")
@@ -218,12 +218,12 @@ def _tax(section: Section) -> int | None:
 
 
 def rate_of(text: str) -> int:
-    """Return a rate in hundredths of a per cent, of a text such as 8.1."""
+    """Convert a percentage such as ``8.1`` to hundredths of a per cent."""
     rate = _RATE.fullmatch(text)
     assert rate is not None, "its form has been checked"
     return 100 * int(rate[1]) + int((rate[2] or "").ljust(2, "0"))
 
 
 def tax_text(tax: int) -> str:
-    """Return a rate as the section has it."""
+    """Format a tax rate as a percentage with two decimals."""
     return f"{tax // 100}.{tax % 100:02}"

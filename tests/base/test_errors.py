@@ -1,4 +1,4 @@
-"""The exception that carries an error to whoever asked."""
+"""Tests of ``ApiError``."""
 
 from __future__ import annotations
 
@@ -9,16 +9,12 @@ from cartnet.base.errors import Refused
 
 
 class RefusedTests(SynchronousTestCase):
-    """What a refusal says."""
-
     def test_shown(self) -> None:
-        """On a terminal and in a log it is its sentence, not its parts."""
         refused = Refused("unavailable", "it1 did not start", {"leader": None})
 
         self.assertEqual(str(refused), "it1 did not start")
 
     def test_told_to_an_older_process(self) -> None:
-        """What it does not know it is told as a conflict: certainly not done."""
         refused = Refused("cart_changed", "no", {"cart": {}})
 
         self.assertIs(refused.told_to(versions.NEWEST), refused)

@@ -1,4 +1,4 @@
-"""cartnet.ini: what is accepted, and what is refused in one line."""
+"""Tests of parsing, validating and printing ``cartnet.ini``."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ replicas = 127.0.0.1:7105
 
 
 class AcceptedTests(SynchronousTestCase):
-    """What a file may say."""
+    """Valid configurations."""
 
     def test_packaged_demo(self) -> None:
         """The demo has twelve replicas of four groups, all on loopback."""
@@ -44,7 +44,6 @@ class AcceptedTests(SynchronousTestCase):
         self.assertIsNone(demo.operator_password)
 
     def test_defaults(self) -> None:
-        """All but the groups may be left out."""
         configuration = parse(GROUPS, "x.ini")
 
         expected = Configuration(configuration.topology, source="x.ini")
@@ -54,7 +53,6 @@ class AcceptedTests(SynchronousTestCase):
         self.assertEqual(configuration.data, Path("db"))
 
     def test_every_key(self) -> None:
-        """Every key is taken for what it says, those of later features too."""
         text = f"""{GROUPS}
 [cluster]
 name = shop.eu-1
@@ -104,7 +102,6 @@ password = eight888
         self.assertEqual(configuration.topology.cluster, "shop.eu-1")
 
     def test_shards_by_number(self) -> None:
-        """Shards are ordered by their numbers, however the file orders them."""
         text = GROUPS + "[shard:s10]\nreplicas = h:1\n[shard:s2]\nreplicas = h:2\n"
         text += "[cluster]\nsecret = x\n"
 
@@ -113,7 +110,7 @@ password = eight888
         self.assertEqual([each.name for each in shards], ["s1", "s2", "s10"])
 
     def test_replicas_on_several_lines(self) -> None:
-        """A long list of replicas may go on in indented lines."""
+        """A list of replicas may continue on indented lines."""
         text = GROUPS.replace(" 127.0.0.1:5006", "\n  127.0.0.1:5006")
 
         self.assertEqual(
@@ -132,7 +129,6 @@ password = eight888
     def test_effective_text_says_the_same(
         self, hundredths: tuple[int, int, int], log_kept: int, prefer: str
     ) -> None:
-        """What is shown as the configuration in force reads as that configuration."""
         beat, election, request = (each / 100 + 0.03 for each in hundredths)
         text = f"""{GROUPS}[cluster]\nprefer = {prefer}\n[timing]
 heartbeat = {beat:.2f}\nelection_timeout = {election + 0.1:.2f}
@@ -142,7 +138,7 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
         self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
 
     def test_secrets_are_not_shown(self) -> None:
-        """Neither the text in force nor a repr gives a secret or a password away."""
+        """Neither the printed configuration nor its repr reveals a secret."""
         text = GROUPS + (
             "[cluster]\nsecret = marker-1\n[admin]\npassword = marker-2\n"
             "[operator]\npassword = marker-3\n"
@@ -155,8 +151,7 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
         self.assertEqual(shown.count("(set)"), 3)
 
     def test_engine(self) -> None:
-        """Where a database has the objects only balancers listen, and its password is
-        not shown."""
+        """With PostgreSQL only balancers have replicas, and the password is masked."""
         text = (
             "[cluster]\nengine = postgresql://me:marker@db:5432/shop?password=marker\n"
             "[balancer]\nreplicas = 127.0.0.1:8005\n"
@@ -181,14 +176,12 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
         self.assertEqual(both.names, own.balancers.names)
 
     def test_unencrypted_mail_password(self) -> None:
-        """It gets a warning unless it stays on this machine."""
         rest = "from = shop@example\ntls = none\nuser = shop\npassword = hunter2\n"
         for server, count in (("mail.example", 1), ("127.0.0.1", 0)):
             parsed = parse(f"{GROUPS}[mail]\nserver = {server}\n{rest}", "x.ini")
             self.assertEqual(len(parsed.warnings), count)
 
     def test_mailed_links(self) -> None:
-        """Links to new passwords are mailed by a shop with mail and an address."""
         mail = "[mail]\nserver = mail.example\nfrom = shop@example\n"
         shop = "[shop]\nurl = https://shop.example\n"
         for more, mailed in (
@@ -201,10 +194,10 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
 
 
 class RefusedTests(SynchronousTestCase):
-    """What is refused, and what the line then says."""
+    """Invalid configurations and their error messages."""
 
     def refused(self, text: str, *words: str) -> str:
-        """Check that ``text`` is refused in one line that has all the ``words``."""
+        """Assert that ``text`` is rejected with one line that contains ``words``."""
         with self.assertRaises(ConfigurationError) as caught:
             parse(text, "x.ini")
         line = str(caught.exception)
@@ -214,7 +207,7 @@ class RefusedTests(SynchronousTestCase):
         return line
 
     def test_unknown_section(self) -> None:
-        """An unknown section is named, with those there are."""
+        """The error names the unknown section and lists the valid ones."""
         self.refused(GROUPS + "[timings]\n", "[timings]", "[timing]")
         self.refused(GROUPS + "[DEFAULT]\nname = x\n", "[DEFAULT]")
         self.refused(GROUPS + "[shard:one]\nreplicas = h:1\n", "[shard:one]")
@@ -222,7 +215,7 @@ class RefusedTests(SynchronousTestCase):
         self.refused(GROUPS + "[\x1b[2J]\n", "\\x1b")
 
     def test_unknown_key(self) -> None:
-        """An unknown key is named, with its value and what may have been meant."""
+        """The error names the unknown key and its value, and suggests a correction."""
         self.refused(
             GROUPS + "[timing]\nheart_beat = 1\n",
             *("[timing]", "heart_beat", "'1'", "did you mean heartbeat?"),
@@ -231,7 +224,7 @@ class RefusedTests(SynchronousTestCase):
         self.assertNotIn("marker", line)
 
     def test_bad_values(self) -> None:
-        """A bad value is named with its section, its key and what was expected."""
+        """The error names the section, the key, the value and the expected form."""
         for section, key, value, expected in (
             ("cluster", "name", "a b", "1 to 64"),
             ("cluster", "name", "../x", "1 to 64"),
@@ -257,12 +250,10 @@ class RefusedTests(SynchronousTestCase):
             self.refused(text, f"[{section}] {key}", repr(value), "expected", expected)
 
     def test_mail_servers(self) -> None:
-        """Who expects mail hears that nobody would send it."""
         for key, value in ("from", "a@b.example"), ("server", "mail.example:25"):
             self.refused(f"{GROUPS}[mail]\n{key} = {value}\n", "[mail] server", "host")
 
     def test_bad_passwords_are_not_shown(self) -> None:
-        """A secret that is refused does not appear in the line."""
         for section, key, value in (
             ("operator", "password", "marker"),
             ("operator", "password", "marker" * 30),
@@ -280,7 +271,7 @@ class RefusedTests(SynchronousTestCase):
             self.assertNotIn("marker", line)
 
     def test_bad_addresses(self) -> None:
-        """Each group needs one good address or more."""
+        """Each group needs at least one address, and all must be valid."""
         for old, new in (
             ("127.0.0.1:8005", ""),
             ("127.0.0.1:8005", "127.0.0.1"),
@@ -292,7 +283,6 @@ class RefusedTests(SynchronousTestCase):
         self.refused("[shard:s1]\nreplicas = h:1\n", "[balancer] replicas")
 
     def test_one_address_twice(self) -> None:
-        """No two replicas, nor a replica and a port of ours, share an address."""
         for old, new in (
             ("127.0.0.1:5006", "127.0.0.1:5005"),
             ("127.0.0.1:7105", "127.0.0.1:5005"),
@@ -306,13 +296,11 @@ class RefusedTests(SynchronousTestCase):
         )
 
     def test_engines(self) -> None:
-        """Only what libpq takes, and the password itself."""
         for engine in ("mysql://db/shop", "db:5432", "postgresql://me:(set)@db/shop"):
             text = f"{GROUPS}[cluster]\nengine = {engine}\n"
             self.assertNotIn(engine, self.refused(text, "engine", "postgresql://USER@"))
 
     def test_timing_relations(self) -> None:
-        """Times that contradict one another are refused together."""
         for text, words in (
             ("heartbeat = 0.3\n", ("election_timeout", "0.3", "0.6")),
             ("heartbeat = 0.1\nelection_timeout = 0.2\n", ("twice the heartbeat",)),
@@ -321,7 +309,6 @@ class RefusedTests(SynchronousTestCase):
             self.refused(f"{GROUPS}[timing]\n{text}", "[timing]", *words)
 
     def test_off_loopback_needs_a_secret(self) -> None:
-        """Replicas that other machines reach are not started without a secret."""
         text = GROUPS.replace("127.0.0.1:5006", "10.0.0.1:5006")
 
         self.refused(text, "[cluster] secret", "s1r1", "10.0.0.1:5006")
@@ -329,7 +316,6 @@ class RefusedTests(SynchronousTestCase):
         parse(text + "[cluster]\nsecret = x\n", "x.ini")
 
     def test_exposed_admin_port_needs_a_password(self) -> None:
-        """An admin port that other machines reach is not opened without a password."""
         for listen in ("tcp:8023", "tcp:8023:interface=10.0.0.1"):
             text = f"{GROUPS}[admin]\nlisten = {listen}\n"
 
@@ -338,21 +324,18 @@ class RefusedTests(SynchronousTestCase):
             parse(text + "password = x\n", "x.ini")
 
     def test_half_of_tls(self) -> None:
-        """The three files of TLS go together."""
         half = GROUPS + "[cluster]\ntls_key = k.pem\n"
         self.refused(half + "tls = offered\n", "tls_certificate")
         self.assertIsNone(parse(half, "released.ini").tls)
 
     def test_not_an_ini_file(self) -> None:
-        """What is no ini file is refused by the line where that shows."""
         self.refused("hello\n", "line 1")
         self.refused("[cluster]\nname\n", "line 2")
         self.refused("[cluster]\nname = a\nname = b\n", "name", "line 3", "twice")
         self.refused("[admin]\n[admin]\n", "[admin]", "line 2", "twice")
 
     def test_long_lines_are_not_slow(self) -> None:
-        """Whatever a megabyte says, it is refused in the time that it takes to read it,
-        and in a line of bounded length."""
+        """A megabyte of invalid input is rejected quickly, with a short message."""
         size = 1_000_000
         for text in (
             "[cluster]\na" + " " * size + "b\n",
@@ -365,7 +348,6 @@ class RefusedTests(SynchronousTestCase):
 
     @given(st.text(alphabet="[]=#; \tab\n\r", max_size=40))
     def test_ini_files(self, text: str) -> None:
-        """An ini file says here what it says to the standard library's parser."""
         parser = configparser.RawConfigParser(
             delimiters=("=",), empty_lines_in_values=False, default_section=""
         )
@@ -380,7 +362,6 @@ class RefusedTests(SynchronousTestCase):
 
     @given(st.text(alphabet="[]=:#s1 \n\tabc\x00\x1b%", max_size=60))
     def test_any_text(self, text: str) -> None:
-        """Whatever the text, the answer is a configuration or one printable line."""
         try:
             parse(text, "x.ini")
         except ConfigurationError as error:
@@ -388,7 +369,7 @@ class RefusedTests(SynchronousTestCase):
 
 
 class LoadTests(SynchronousTestCase):
-    """Where a configuration comes from."""
+    """Loading a configuration from a file."""
 
     def load_refused(self, path: Path) -> str:
         with self.assertRaises(ConfigurationError) as caught:
@@ -397,7 +378,6 @@ class LoadTests(SynchronousTestCase):
         return str(caught.exception)
 
     def test_unreadable(self) -> None:
-        """A file that cannot be read is refused with the reason."""
         path = Path(self.mktemp())
 
         self.assertIn("No such file", self.load_refused(path))
@@ -405,7 +385,6 @@ class LoadTests(SynchronousTestCase):
         self.assertIn("directory", self.load_refused(path))
 
     def test_not_text(self) -> None:
-        """A file that is not UTF-8 is refused, and so is one without an end."""
         path = Path(self.mktemp())
 
         path.write_bytes(b"[cluster]\nname = \xff\n")
@@ -414,7 +393,6 @@ class LoadTests(SynchronousTestCase):
         self.assertIn("at most", self.load_refused(path))
 
     def test_source(self) -> None:
-        """The file's name is known, a byte order mark is skipped."""
         path = Path(self.mktemp())
         path.write_bytes(b"\xef\xbb\xbf" + GROUPS.encode())
 

@@ -1,4 +1,4 @@
-"""Which replicas a process runs."""
+"""Tests of which replicas and ports a process runs."""
 
 from __future__ import annotations
 
@@ -45,25 +45,24 @@ replicas = 127.0.0.1:7105
 
 
 def on_a(hosts: Collection[str]) -> dict[str, str]:
-    """Say what is here on the machine ``a``."""
+    """Resolve hosts as if this were the machine ``a``."""
     return {host: "10.0.0.1" for host in hosts if host == "a"}
 
 
 def everywhere(hosts: Collection[str]) -> dict[str, str]:
-    """Say that all of it is here."""
+    """Resolve every host to this machine."""
     return {host: host for host in hosts}
 
 
 def plan_on_a(wanted: Wanted) -> Plan:
-    """Make a plan on the machine ``a`` of two."""
+    """Make a plan for the two-host cluster on the machine ``a``."""
     return make_plan(wanted, TWO_HOSTS, on_a)
 
 
 class PlacedTests(SynchronousTestCase):
-    """The replicas that a configuration places on this machine."""
+    """Selecting replicas from the configuration."""
 
     def test_all_of_this_machine(self) -> None:
-        """Without options everything that belongs on this machine runs."""
         plan = plan_on_a(Wanted())
 
         self.assertEqual(plan.replicas, ("lb0", "s1r0", "s2r0"))
@@ -74,14 +73,13 @@ class PlacedTests(SynchronousTestCase):
         self.assertEqual(plan.database("s1r0"), Path("db/s1r0.db"))
 
     def test_whole(self) -> None:
-        """A process with every replica of the cluster knows that it is the whole."""
         self.assertTrue(make_plan(Wanted(), DEMO, everywhere).whole)
         self.assertTrue(make_plan(Wanted(roles=("all",)), DEMO, everywhere).whole)
         one = Wanted(replicas=("lb0",))
         self.assertFalse(make_plan(one, DEMO, everywhere).whole)
 
     def test_roles(self) -> None:
-        """A role means every replica of its groups; several are joined."""
+        """A role selects the local replicas of its groups. Roles can be combined."""
         for roles, replicas in (
             (("balancer",), ("lb0",)),
             (("shard",), ("s1r0", "s2r0")),
@@ -91,7 +89,6 @@ class PlacedTests(SynchronousTestCase):
             self.assertEqual(plan_on_a(Wanted(roles=roles)).replicas, replicas)
 
     def test_engine(self) -> None:
-        """Where a database has the objects, no replica of theirs runs."""
         engine = "[cluster]\nengine = postgresql://db/shop\n"
         configuration = parse(f"{engine}[balancer]\nreplicas = 127.0.0.1:80\n", "x.ini")
 
@@ -102,25 +99,21 @@ class PlacedTests(SynchronousTestCase):
             make_plan(Wanted(roles=("shard",)), configuration, everywhere)
 
     def test_host(self) -> None:
-        """A named host is taken at its word."""
         plan = plan_on_a(Wanted(host="b"))
 
         self.assertEqual(plan.replicas, ("lb1", "s1r1", "s2r1", "it0"))
 
     def test_shard(self) -> None:
-        """One shard can be picked out, by the original's name too."""
         for name in ("s2", "shard2"):
             plan = plan_on_a(Wanted(roles=("shard",), shard=name))
             self.assertEqual(plan.replicas, ("s2r0",))
 
     def test_replicas(self) -> None:
-        """Single replicas can be picked out; they run in the configuration's order."""
         plan = plan_on_a(Wanted(replicas=("s2r0", "lb0")))
 
         self.assertEqual(plan.replicas, ("lb0", "s2r0"))
 
     def test_overrides(self) -> None:
-        """Folders, the database file and the admin port can be given."""
         plan = plan_on_a(
             Wanted(
                 replicas=("lb0",),
@@ -141,8 +134,7 @@ class PlacedTests(SynchronousTestCase):
         self.assertIsNone(plan_on_a(Wanted(admin="none")).admin)
 
     def test_console(self) -> None:
-        """A console comes with all of a host, or where it is asked for; alone it brings
-        no replica and no admin port."""
+        """The console runs by default or on request, and alone has no admin port."""
         listen = "tcp:8080:interface=127.0.0.1"
         for wanted, console in (
             (Wanted(), listen),
@@ -160,19 +152,17 @@ class PlacedTests(SynchronousTestCase):
         self.assertEqual(alone.console, listen)
 
     def test_exposed_console(self) -> None:
-        """What browsers send to a console must not be read on the way."""
         for listen in ("tcp:8080", "tcp:8080:interface=10.0.0.1"):
             with self.assertRaises(ConfigurationError) as caught:
                 make_plan(Wanted(console=listen), DEMO, everywhere)
             self.assertIn("[console] listen", str(caught.exception))
-            # Whoever has a secret has thought of other machines.
+            # A configured secret shows that remote access is intended.
             self.assertEqual(plan_on_a(Wanted(console=listen)).console, listen)
         tls = "ssl:8443:privateKey=k.pem:certKey=c.pem"
         plan = make_plan(Wanted(console=tls), DEMO, everywhere)
         self.assertEqual(plan.console, tls)
 
     def test_refused(self) -> None:
-        """What cannot be followed is refused by the option's name."""
         for wanted, words in (
             (Wanted(roles=("bogus",)), ("--role bogus", "balancer, shard")),
             (
@@ -208,7 +198,6 @@ class PlacedTests(SynchronousTestCase):
                 self.assertIn(word, line)
 
     def test_exposed_admin_port(self) -> None:
-        """An admin port of the command's is held to the same rule as a file's."""
         with self.assertRaises(ConfigurationError) as caught:
             plan_on_a(Wanted(admin="tcp:8023"))
 
@@ -216,14 +205,14 @@ class PlacedTests(SynchronousTestCase):
 
 
 class OriginalTests(SynchronousTestCase):
-    """The original's style: one replica, by its port and its peers."""
+    """Configuring one replica with ``--port`` and ``--peers``."""
 
     def plan(self, **options: object) -> Plan:
         fields = {"roles": ("shard",), "shard": "shard1", **options}
         return make_plan(Wanted(**fields), DEMO, everywhere)  # type: ignore[arg-type] # a test's options
 
     def test_members_by_lexical_order(self) -> None:
-        """All replicas of a group name one another alike, by their addresses."""
+        """All members derive the same names from the order of their addresses."""
         ports = (9005, 10005, 9006)
 
         plans = [
@@ -245,7 +234,6 @@ class OriginalTests(SynchronousTestCase):
         self.assertEqual(topology.balancers, DEMO.topology.balancers)
 
     def test_other_roles(self) -> None:
-        """Balancers and the inventory are started in the same way."""
         for role, name in (("balancer", "lb0"), ("inventory", "it0")):
             plan = self.plan(
                 roles=(role,), shard=None, port=9005, peers=("127.0.0.1:9006",)
@@ -253,21 +241,18 @@ class OriginalTests(SynchronousTestCase):
             self.assertEqual(plan.replicas, (name,))
 
     def test_host_of_the_peers(self) -> None:
-        """Without a host this replica is on its peers'."""
         plan = self.plan(port=9005, peers=("localhost:9006",))
 
         member = plan.configuration.topology.member("s1r0")
         self.assertEqual(member.address, "localhost:9005")
 
     def test_alone(self) -> None:
-        """A replica without peers is a group of one."""
         plan = self.plan(port=9005, peers=(), db=Path("db/s1.db"))
 
         self.assertEqual(plan.configuration.topology.group("s1").names, ("s1r0",))
         self.assertEqual(plan.database("s1r0"), Path("db/s1.db"))
 
     def test_refused(self) -> None:
-        """Options that do not make up a group are refused."""
         for options, words in (
             ({"port": 9005}, ("--peers",)),
             ({"peers": ("h:1",)}, ("--port",)),
@@ -291,10 +276,9 @@ class OriginalTests(SynchronousTestCase):
 
 
 class OptionsTests(SynchronousTestCase):
-    """What a process of one replica's own is told."""
+    """The options that are passed to a replica's own process."""
 
     def test_same_place(self) -> None:
-        """A replica's own process finds the same files and the same members."""
         plan = plan_on_a(Wanted(host="a", data=Path("d")))
 
         self.assertEqual(
@@ -306,7 +290,6 @@ class OptionsTests(SynchronousTestCase):
         )
 
     def test_original(self) -> None:
-        """In the original's style the group is told again."""
         plan = make_plan(
             Wanted(roles=("shard",), shard="s1", port=9, peers=("127.0.0.1:8",)),
             DEMO,
@@ -322,7 +305,6 @@ class OptionsTests(SynchronousTestCase):
         )
 
     def test_elsewhere(self) -> None:
-        """What to type for another host's replica names its host and its peers."""
         self.assertEqual(
             plan_on_a(Wanted(host="a")).options("s1r1")[6:],
             ("--db", "db/s1r1.db", "--host", "b"),

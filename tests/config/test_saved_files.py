@@ -1,4 +1,4 @@
-"""Configuration files as editors save them and people type them."""
+"""Tests of encodings, line endings and common typing mistakes in ``cartnet.ini``."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_line_appended_to_a_file_with_cr_line_ends() -> None:
 
 
 def test_stray_cr_does_not_end_a_comment() -> None:
-    """Released versions ignore the setting behind it."""
+    """As in earlier releases, the text after the CR is part of the comment."""
     assert parse(f"{SHOP}# was:\rcurrency = CHF\n", "x.ini").shop.currency is None
 
 

@@ -1,4 +1,4 @@
-"""What ``[shop]`` says."""
+"""Tests of the ``[shop]`` section."""
 
 from __future__ import annotations
 
@@ -34,10 +34,7 @@ tax = 2,6
 
 
 class ShopTests(SynchronousTestCase):
-    """Read, and said again by ``cartnet config``."""
-
     def test_whole(self) -> None:
-        """All that a shop says of itself is there, and is written as it was read."""
         configuration = parse(GROUPS + WHOLE, "x.ini")
         shop = configuration.shop
 
@@ -49,7 +46,6 @@ class ShopTests(SynchronousTestCase):
         self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
 
     def test_decimals(self) -> None:
-        """They follow from the currency, unless the shop says otherwise."""
         for text, amount in (
             ("", "0.05"),
             ("currency = JPY", "JPY 5"),
@@ -67,7 +63,7 @@ class ShopTests(SynchronousTestCase):
         self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
 
     def test_payment_warnings(self) -> None:
-        """Settings with which customers cannot pay get a warning."""
+        """Settings that would keep customers from paying get a warning."""
         for text, says in (
             ("payment_text = IBAN", "payment = outside"),
             ("payment_url = https://pay.example/", "payment = outside"),
@@ -84,7 +80,6 @@ class ShopTests(SynchronousTestCase):
         self.assertGreater(configuration.shop.terms.payment_seconds, 7 * 24 * 3600)
 
     def test_refusals(self) -> None:
-        """What is of no use is refused, with what would be."""
         for text, says in (
             ("currency = Franken", "such as CHF"),
             ("pages = Imprint", "lines such as"),

@@ -2,10 +2,10 @@
 
 Read in this order::
 
-    terminal.py    lines for the person who started it
-    files.py       one readable log a replica, and one for the process
-    audit.py       who has done what, in a log of its own
-    log_file.py    a file that several processes may append to, of bounded size
-    rate_limit.py  how many lines strangers may cause in it
-    latencies.py   how long things took lately
+    terminal.py    output to the terminal that started the process
+    files.py       one log file per replica, and one for the process
+    audit.py       the records of the audit log
+    log_file.py    a rotating file that several processes can append to
+    rate_limit.py  limits the lines that unauthenticated clients can cause
+    latencies.py   recent rates and latency quantiles
 """

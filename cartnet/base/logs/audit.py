@@ -1,6 +1,7 @@
-"""The audit log: who has done what, from where, and what came of it.
+"""Records of the audit log: who did what, from where, and with what outcome.
 
-Any logger takes an :class:`Act`, as the field ``audit`` of an event of any level.
+To write one, pass an :class:`AuditRecord` as the ``audit`` field of a log event of any
+level.
 """
 
 from __future__ import annotations
@@ -14,10 +15,10 @@ import msgspec
 class Act(msgspec.Struct, frozen=True, omit_defaults=True):
     """One line of the audit log.
 
-    :ivar who: a user, or the name of a program's token; None where nobody is known.
-    :ivar outcome: ``ok``, or the code of an error.
-    :ivar session: the same for all acts of one login, and of no use to who reads it.
-    :ivar left_out: acts at this port since its last line that got none.
+    :ivar who: a username or the name of an API token; None if unauthenticated.
+    :ivar outcome: ``ok``, or an error code.
+    :ivar session: identifies the login session, but cannot be used to authenticate.
+    :ivar left_out: the number of records that this port dropped since its last one.
     """
 
     who: str | None
@@ -29,5 +30,5 @@ class Act(msgspec.Struct, frozen=True, omit_defaults=True):
     left_out: int = 0
 
     def line(self, time: str, via: str) -> str:
-        """Return it as JSON in printable ASCII, whatever people have typed."""
+        """Format the record as one line of JSON in printable ASCII."""
         return json.dumps({"at": time, "via": via, **msgspec.to_builtins(self)}) + "\n"

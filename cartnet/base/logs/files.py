@@ -1,11 +1,11 @@
-"""Readable log files: one a replica, and one for the process.
+"""Human-readable log files: one per replica, and one for the process.
 
-A line is the time (UTC), the level, the replica, its term and the message::
+A line has the time (UTC), the level, the replica, its term and the message::
 
     2026-11-22T14:13:07.250Z info     s1r0 term=3 leads
 
-Whatever came from outside is escaped, so that nobody can forge a line or command the
-terminal that shows it. A traceback follows its line, indented.
+Messages are escaped, so that untrusted input cannot forge a line or send control
+sequences to a terminal. A traceback follows its line, indented.
 """
 
 from __future__ import annotations
@@ -46,11 +46,12 @@ AUDIT: Final = "audit"
 _NOISE: Final = frozenset(
     {"Starting factory {factory!r}", "Stopping factory {factory!r}"}
 )
-"""What Twisted says at every attempt to connect; a dead peer would fill the log."""
+"""Twisted logs these on every connection attempt, so a dead peer would flood the log.
+"""
 
 
 def escaped(text: str) -> str:
-    """Escape what is not printable, the backslash included, as Python does."""
+    """Escape backslashes and unprintable characters as in a Python literal."""
     if text.isprintable() and "\\" not in text:
         return text
     return "".join(
@@ -62,7 +63,7 @@ def escaped(text: str) -> str:
 
 
 def format_line(event: LogEvent, replica: str, term: int | None) -> str:
-    """Format one event, with its traceback if it has one; ends with a line feed."""
+    """Format an event and its traceback, if any, with a trailing line feed."""
     level = event.get("log_level") or LogLevel.info
     message = formatEvent(event)
     if len(message) > LOG_MESSAGE_CHARACTERS_MAX:
@@ -82,7 +83,7 @@ def _traceback(event: LogEvent) -> str:
     failure = event.get("log_failure")
     if failure is None:
         return ""
-    # The end of a traceback says more than its beginning.
+    # Keep the end of a long traceback, which is the most informative part.
     text = failure.getTraceback()[-LOG_TRACEBACK_CHARACTERS_MAX:]
     return "".join(f"    {escaped(line)}\n" for line in text.splitlines())
 
@@ -94,11 +95,10 @@ def _is_worth_a_line(event: LogEvent) -> bool:
 
 @implementer(ILogObserver)
 class FileObserver:
-    """Writes events to one file.
+    """A log observer that writes events to one file.
 
-    :param term: the replica's current term, asked for at each event; None for a
-        process, which has none.
-    :param audit: where the acts go that events have.
+    :param term: returns the replica's current term; None for the process's own log.
+    :param audit: the file for events that carry an audit record.
     """
 
     def __init__(
@@ -119,17 +119,17 @@ class FileObserver:
             self._audit.write(event[AUDIT].line(_time(event), self._replica))
         if not _is_worth_a_line(event):
             return
-        # A replica's event says whose it is, to the process's file too.
+        # A replica's event keeps its name and term in the process's file too.
         replica = event.get("cartnet_replica", self._replica)
         term = event.get("cartnet_term", self._term() if self._term else None)
         self._file.write(format_line(event, replica, term))
 
 
 def audit(folder: Path, act: Act, at: float) -> None:
-    """Add one line to the audit log, for a process that keeps no logs.
+    """Append a record to the audit log from a process without :class:`Logs`.
 
-    :param at: in Unix seconds.
-    :raises OSError: if it cannot be written.
+    :param at: the time in Unix seconds.
+    :raises OSError: if the record cannot be written.
     """
     folder.mkdir(mode=stat.S_IRWXU, parents=True, exist_ok=True)
     with closing(LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)) as file:
@@ -139,18 +139,19 @@ def audit(folder: Path, act: Act, at: float) -> None:
 
 
 class Logs:
-    """The log files of one process, in one folder.
+    """The log files of one process, all in one folder.
 
-    :ivar process: writes the process's events, and its replicas', to ``cartnet.log``.
+    :ivar process: the observer that writes all events, including those of replicas, to
+        ``cartnet.log``.
     """
 
     def __init__(
         self, folder: Path, publisher: ILogObserver = globalLogPublisher
     ) -> None:
-        """Make the folder (mode 0700) where it is missing, and open ``cartnet.log``.
+        """Create the folder (mode 0700) if necessary, and open ``cartnet.log``.
 
-        :param publisher: hears the replicas' events too; the process's, by default.
-        :raises OSError: if either cannot be had.
+        :param publisher: also receives the replicas' events.
+        :raises OSError: if the folder or the file cannot be created.
         """
         folder.mkdir(mode=stat.S_IRWXU, parents=True, exist_ok=True)
         self._folder = folder
@@ -166,10 +167,10 @@ class Logs:
         return self._files[name]
 
     def replica_logger(self, name: str, term: Callable[[], int]) -> Logger:
-        """Make a logger for one replica's life: its own file, and the process's.
+        """Return a logger that writes to a replica's file and to the process's.
 
-        :param term: the replica's current term.
-        :raises OSError: if its file cannot be opened.
+        :param term: returns the replica's current term.
+        :raises OSError: if the replica's file cannot be opened.
         """
         own = FileObserver(self._file(name), name, term, self._files[AUDIT])
         both = LogPublisher(own, self._publisher)
@@ -181,10 +182,10 @@ class Logs:
         return Logger(namespace=f"cartnet.{name}", observer=observe)
 
     def tail(self, name: str, lines_max: int) -> list[str]:
-        """Read the end of a replica's file; it has none before its first start.
+        """Return the last lines of a replica's log; none before its first start.
 
-        :param name: one of the topology's, never what a client sent.
-        :raises Refused: ``unavailable`` if it cannot be read.
+        :param name: a replica name from the topology, never raw client input.
+        :raises ApiError: ``unavailable`` if the file cannot be read.
         """
         try:
             return tail(self._folder / f"{name}.log", lines_max)
@@ -196,25 +197,25 @@ class Logs:
             ) from None
 
     def reopen(self) -> None:
-        """Make those files anew that somebody has renamed or deleted."""
+        """Recreate any log files that have been renamed or deleted."""
         for file in self._files.values():
-            # What cannot be made is tried again with the next line, and counted then.
+            # On failure the next write retries, and counts the event if it is lost.
             with suppress(OSError):
                 file.reopen()
 
     def close(self) -> None:
-        """Close every file; nothing may be logged after."""
+        """Close every file. Nothing may be logged afterwards."""
         for file in self._files.values():
             file.close()
         self._files.clear()
 
 
 class LoggedService(MultiService):
-    """The top service of a process: twistd logs to ``observer`` instead of standard
-    output, which is for the lines that :mod:`cartnet.base.logs.terminal` writes.
+    """The root service of a process, which makes twistd log to ``observer``.
 
-    twistd asks the application for its observer after it has made this service, and
-    before it starts it. Its own ``--logger`` still wins.
+    This keeps standard output free for :mod:`cartnet.base.logs.terminal`. twistd looks
+    up the application's observer after creating this service and before starting it.
+    Its own ``--logger`` option still takes precedence.
     """
 
     def __init__(self, observer: ILogObserver, service: IService) -> None:

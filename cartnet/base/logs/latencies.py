@@ -1,4 +1,4 @@
-"""How long things took lately, in bounded memory and next to no time."""
+"""Cheap rate and latency statistics over a sliding window."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from cartnet.base.limits import LATENCY_WINDOW_SECONDS
 _SHORTEST: Final = 1e-5
 _LONGEST: Final = 1e3
 _SPANS_PER_E: Final = 20
-"""A span is 5 % wider than the one before, so that a quantile is that exact."""
+"""Each bucket is 5% wider than the last, so quantiles are accurate to about 5%."""
 
 
 class Latencies:
-    """The durations of the last ``LATENCY_WINDOW_SECONDS``: how many, and how long.
+    """The durations recorded in the last ``LATENCY_WINDOW_SECONDS``.
 
-    Kept is only how many fell into which span of time, second by second.
+    Memory is bounded, because only a histogram is kept for each second.
     """
 
     def __init__(self) -> None:
@@ -28,7 +28,7 @@ class Latencies:
         )
 
     def add(self, now: float, seconds: float) -> None:
-        """Something that has taken ``seconds`` has ended ``now``."""
+        """Record an operation that took ``seconds`` and finished at ``now``."""
         second = int(now)
         if second != self._second:
             self._second = second
@@ -38,13 +38,13 @@ class Latencies:
         self._counts[span] = self._counts.get(span, 0) + 1
 
     def per_second(self, now: float) -> float:
-        """How many have ended in a second, on the average."""
+        """Return the average number of operations per second."""
         since = int(now) - LATENCY_WINDOW_SECONDS + 1
         ended = sum(sum(counts.values()) for counts in self._since(since))
         return ended / (now - since) if ended else 0.0
 
     def quantile(self, now: float, share: float) -> float | None:
-        """The seconds that ``share`` of all have not exceeded; None without any."""
+        """Return the ``share`` quantile in seconds, or None without samples."""
         total: dict[int, int] = {}
         for counts in self._since(int(now) - LATENCY_WINDOW_SECONDS + 1):
             for span, count in counts.items():
@@ -62,5 +62,5 @@ class Latencies:
 
 
 def milliseconds(seconds: float | None) -> float | None:
-    """Give a duration as people read it: in milliseconds, to three digits or so."""
+    """Convert seconds to milliseconds, rounded to two decimals."""
     return None if seconds is None else round(seconds * 1000, 2)

@@ -1,4 +1,4 @@
-"""One log file: appended to, private, and never larger than its bound."""
+"""An append-only log file that is private to its owner and rotated by size."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from cartnet.base.limits import LOG_FILE_BYTES_MAX, LOG_FILES_KEPT, LOG_TAIL_BYT
 
 
 def tail(path: Path, lines_max: int) -> list[str]:
-    """Read a log file's last lines, the oldest first, without their ends.
+    """Return a file's last lines, oldest first and without line feeds.
 
-    There are fewer where they have more than ``LOG_TAIL_BYTES_MAX`` bytes together.
+    At most ``LOG_TAIL_BYTES_MAX`` bytes are read, so there may be fewer lines.
 
-    :raises OSError: if it cannot be read.
+    :raises OSError: if the file cannot be read.
     """
     with path.open("rb") as file:
         size = file.seek(0, os.SEEK_END)
@@ -24,27 +24,27 @@ def tail(path: Path, lines_max: int) -> list[str]:
         file.seek(start)
         lines = file.read(LOG_TAIL_BYTES_MAX).decode("utf-8", "replace").split("\n")
     if start > 0:
-        del lines[0]  # The end of a line.
+        del lines[0]  # The first line is probably incomplete.
     if lines and not lines[-1]:
         del lines[-1]
     return lines[-lines_max:]
 
 
 class LogFile:
-    """A file that several processes may append to, line by line.
+    """A log file that several processes can append to.
 
-    Twisted's own ``LogFile`` writes where it last was, so that two processes in one
-    folder would write over each other.
+    Twisted's ``LogFile`` writes at its own last offset, so two processes that share a
+    folder would overwrite each other's lines.
 
-    :ivar lost_count: events that the disk has refused since it last took one.
+    :ivar lost_count: the number of events lost since the last successful write.
     """
 
     def __init__(self, path: Path, bytes_max: int = LOG_FILE_BYTES_MAX) -> None:
-        """Open ``path``, made where missing, readable by its owner alone.
+        """Open ``path``, creating it with mode 0600 if necessary.
 
-        :param bytes_max: from this size on the file becomes ``path.1``, that one
-            ``path.2`` and so on; the oldest is deleted.
-        :raises OSError: if it cannot be opened.
+        :param bytes_max: the size at which the file is rotated to ``path.1``, that file
+            to ``path.2``, and so on. The oldest is deleted.
+        :raises OSError: if the file cannot be opened.
         """
         self.path = path
         self.lost_count = 0
@@ -56,9 +56,9 @@ class LogFile:
         return os.open(self.path, flags, 0o600)
 
     def write(self, text: str) -> None:
-        """Append ``text``; what a full or broken disk refuses is counted, not raised.
+        """Append ``text``, counting a failed write instead of raising.
 
-        A replica serves on without its log.
+        A replica must keep serving even if it cannot log.
         """
         if self.lost_count:
             text = f"... {self.lost_count} events before this one were lost\n{text}"
@@ -72,15 +72,15 @@ class LogFile:
             self.lost_count += 1
 
     def newest_first(self) -> Iterator[bytes]:
-        """Read the lines that can be read, those of the renamed files too."""
+        """Yield all readable lines, newest first, including rotated files."""
         for number in range(LOG_FILES_KEPT + 1):
             with suppress(OSError):
                 yield from reversed(self._numbered(number).read_bytes().splitlines())
 
     def reopen(self) -> None:
-        """Make the file anew where somebody has renamed or deleted it.
+        """Recreate the file if it has been renamed or deleted.
 
-        :raises OSError: that cannot be done.
+        :raises OSError: if the file cannot be created.
         """
         if not self._is_current():
             old, self._fd = self._fd, self._open()
@@ -100,7 +100,7 @@ class LogFile:
         self.reopen()
 
     def _is_current(self) -> bool:
-        """Whether the open file is still the one at ``path``."""
+        """Return whether the open file is still the one at ``path``."""
         try:
             return os.path.samestat(os.fstat(self._fd), os.stat(self.path))
         except FileNotFoundError:
@@ -112,5 +112,5 @@ class LogFile:
         )
 
     def close(self) -> None:
-        """Close the file; nothing may be written after."""
+        """Close the file. Nothing may be written afterwards."""
         os.close(self._fd)

@@ -1,4 +1,4 @@
-"""Log lines that anybody can cause: so many a minute, or they wash out all others."""
+"""Keeps unauthenticated clients from flooding the log."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class Ration:
-    """What one port may log of strangers."""
+    """Limits the log lines per minute that clients of one port can cause."""
 
     def __init__(self, logger: Logger, clock: IReactorTime) -> None:
         self._logger = logger
@@ -21,7 +21,7 @@ class Ration:
         self._count = 0
 
     def admits(self) -> bool:
-        """Count one more line; say whether it may be logged."""
+        """Count one more line, and return whether it may be logged."""
         now = self._clock.seconds()
         if now - self._since >= 60:
             self._since, self._count = now, 0

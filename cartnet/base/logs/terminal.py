@@ -1,7 +1,7 @@
-"""Lines for the person at the terminal, which are not log lines.
+"""Output to the terminal, bypassing the log.
 
-twistd turns ``sys.stdout`` and ``sys.stderr`` into the log once it has started;
-these write to the streams that the process was started with.
+twistd redirects ``sys.stdout`` and ``sys.stderr`` to the log once it has started. These
+functions write to the process's original streams.
 """
 
 from __future__ import annotations
@@ -51,9 +51,9 @@ def complain(line: str) -> None:
 
 
 def give_up(line: str) -> NoReturn:
-    """End a process that cannot start: one line on standard error, exit status 1.
+    """Print one line to standard error and exit with status 1.
 
-    A line given to SystemExit itself would go into the log once twistd has started.
+    A message passed to ``SystemExit`` would go to the log once twistd has started.
     """
     complain(f"cartnet: {' '.join(line.split())}")
     raise SystemExit(1)
@@ -62,7 +62,7 @@ def give_up(line: str) -> NoReturn:
 def _write(stream: TextIO | None, line: str) -> None:
     if stream is None:
         return
-    # Whoever read the terminal may be gone; that is no reason to stop serving.
+    # A closed terminal or pipe is no reason to stop serving.
     with contextlib.suppress(OSError, ValueError):
         stream.write(f"{line}\n")
         stream.flush()

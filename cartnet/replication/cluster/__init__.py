@@ -1,6 +1,6 @@
 """The groups of a cluster, their members and their addresses.
 
-Pure.
+This package does no I/O.
 
 Read in this order::
 

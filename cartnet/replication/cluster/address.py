@@ -1,13 +1,13 @@
-"""Addresses ``host:port``, and the order that decides who should lead (L2).
+"""``host:port`` addresses, and the order that picks the preferred leader (L2).
 
-The order is that of the strings, character by character, not that of the numbers in
-them. Three traps follow, and all three are the rule, not mistakes:
+Addresses are compared as strings, not as numbers. These results are intended:
 
-- ``"h:10000" < "h:9000"``: a fifth digit makes a port smaller, not larger;
-- ``"10.0.0.10:1" < "10.0.0.9:1"``: host numbers compare as text as well;
-- ``"127.0.0.1:1" < "[::1]:1" < "localhost:1"``: digits before brackets before letters.
+- ``"h:10000" < "h:9000"``: ports compare as text.
+- ``"10.0.0.10:1" < "10.0.0.9:1"``: so do IP addresses.
+- ``"127.0.0.1:1" < "[::1]:1" < "localhost:1"``: digits, then brackets, then letters.
 
-So that one place has one string, a port has no leading zero and hosts are lower case.
+To give each address one spelling, hosts must be lower case and ports must have no
+leading zeros.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ _LOOKS_LIKE_IPV4: Final = re.compile(r"[0-9.]+")
 
 
 def split(address: str) -> tuple[str, int]:
-    """Split ``host:port`` into a host, without its brackets, and a port.
+    """Split ``host:port`` into a host without brackets and a port.
 
-    :raises ValueError: with a sentence that says what is wrong.
+    :raises ValueError: if the address is invalid.
     """
     host, colon, port = address.rpartition(":")
     if not colon:
@@ -44,7 +44,7 @@ def split(address: str) -> tuple[str, int]:
 
 
 def _bare_host(address: str, host: str) -> str:
-    """Check the host part of ``address`` and take an IPv6 host's brackets off."""
+    """Validate the host of ``address``, and strip the brackets of an IPv6 host."""
     if host.startswith("[") and host.endswith("]"):
         bare = host[1:-1]
         try:
@@ -73,19 +73,19 @@ def _bare_host(address: str, host: str) -> str:
 
 
 def join(host: str, port: int) -> str:
-    """Make an address of a bare host and a port."""
+    """Format a host and a port as an address, bracketing an IPv6 host."""
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def lexical(addresses: Iterable[str]) -> list[str]:
-    """Sort addresses as the strings they are; the first should lead."""
+    """Sort addresses as strings. The first is the preferred leader."""
     return sorted(addresses)
 
 
 def place(host: str, port: int) -> tuple[str, int]:
-    """Name the socket behind an address: two spellings of one place are equal.
+    """Normalise a host and port, so that two spellings of one address are equal.
 
-    ``localhost`` is ``127.0.0.1`` here; other names are not looked up.
+    ``localhost`` becomes ``127.0.0.1``. Other names are not resolved.
     """
     if host == "localhost":
         return "127.0.0.1", port
@@ -96,7 +96,7 @@ def place(host: str, port: int) -> tuple[str, int]:
 
 
 def subscriber(host: str) -> str:
-    """Name whoever has an address: of IPv6 one has a whole network, 64 bits of it."""
+    """Return the key for per-client limits: the IPv4 address or the IPv6 /64."""
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
@@ -109,9 +109,9 @@ def subscriber(host: str) -> str:
 
 
 def is_loopback(host: str) -> bool:
-    """Say whether only this machine reaches ``host`` (a bare host, no brackets).
+    """Return whether only this machine can reach ``host`` (without brackets).
 
-    A name other than ``localhost`` counts as reachable from elsewhere.
+    Any name other than ``localhost`` counts as reachable from other machines.
     """
     if host == "localhost":
         return True

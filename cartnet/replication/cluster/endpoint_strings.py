@@ -1,6 +1,6 @@
-"""Twisted server endpoint strings, as far as a configuration has to understand them.
+"""Parses Twisted server endpoint strings, in order to validate a configuration.
 
-Making the endpoint is the reactor's side; here it is only asked who could reach it.
+This module only works out who can reach an endpoint. Twisted creates it.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ _PORT_KINDS = frozenset({"tcp", "tcp6"}) | _TLS_KINDS
 
 @dataclass(frozen=True)
 class Listening:
-    """What an endpoint string listens on.
+    """The address that a server endpoint string listens on.
 
-    :ivar host: the interface, a bare host; None where it is not said (that is, all) or
-        where there is none (``unix:``).
-    :ivar port: None where the kind has no port, or hides it.
+    :ivar host: the interface, without brackets. None means all interfaces, or a kind of
+        endpoint without one, such as ``unix:``.
+    :ivar port: None if the endpoint has no port or its kind is unknown.
     """
 
     kind: str
@@ -33,14 +33,14 @@ class Listening:
 
     @property
     def exposed(self) -> bool:
-        """Whether another machine may reach it, or nobody here can tell."""
+        """Whether other machines can reach it. True for an unknown kind."""
         if self.kind in _LOCAL_KINDS:
             return False
         return self.host is None or not is_loopback(self.host)
 
     @property
     def exposed_in_clear(self) -> bool:
-        """Whether what is said there may be read on the way from another machine."""
+        """Whether other machines can reach it without TLS."""
         return self.exposed and not self.encrypted
 
     @property
@@ -48,7 +48,7 @@ class Listening:
         return self.kind in _TLS_KINDS
 
     def takes(self, host: str, port: int) -> bool:
-        """Whether that place is taken where ``host`` listens like this."""
+        """Return whether this endpoint occupies ``host:port``."""
         if self.port != port:
             return False
         if self.host is None or self.host in _EVERY_INTERFACE:
@@ -57,9 +57,9 @@ class Listening:
 
 
 def listening(text: str) -> Listening:
-    """Read a server endpoint string, such as ``tcp:8023:interface=127.0.0.1``.
+    """Parse a server endpoint string, such as ``tcp:8023:interface=127.0.0.1``.
 
-    :raises ValueError: with a sentence that says what is wrong.
+    :raises ValueError: if the string is invalid.
     """
     kind, arguments, named = _parts(text)
     if not re.fullmatch(r"[a-z][a-z0-9]*", kind) or not arguments:

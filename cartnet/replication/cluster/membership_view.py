@@ -1,4 +1,8 @@
-"""Who the groups' members are by now: their logs say who, the file says where."""
+"""Tracks the current members of each group.
+
+The logs determine who is a member. Addresses in the configuration file take precedence
+over those in the logs.
+"""
 
 from __future__ import annotations
 
@@ -14,12 +18,12 @@ if TYPE_CHECKING:
 
 
 class Seats(msgspec.Struct, frozen=True):
-    """A group's members, as one of its replicas knows them.
+    """A group's members, as reported by one of its replicas.
 
-    :ivar members: the address of each voter and learner; empty where it is unknown.
-    :ivar places: how many names were ever given.
-    :ivar index: of the entry that says so; 0 where the founders are the members.
-    :ivar epoch: rises with each ``cartnet recover``.
+    :ivar members: the address of each voter and learner, by name; empty if unknown.
+    :ivar places: the number of replica names ever assigned.
+    :ivar index: the log index of this configuration; 0 for the bootstrap members.
+    :ivar epoch: increases with each ``cartnet recover``.
     """
 
     members: dict[str, str]
@@ -30,12 +34,13 @@ class Seats(msgspec.Struct, frozen=True):
 
 
 class Book:
-    """What one process knows of the members. It never goes back, and is not stored.
+    """One process's in-memory view of all groups' members. It only moves forward.
 
-    :ivar filed: the groups as the configuration has them.
-    :ivar topology: the groups as they are known now; replaced with each change.
-    :ivar everyone: the same, and those whom only the configuration names.
-    :ivar doubt: has a group asked about its members now; by default nothing.
+    :ivar configured: the groups as listed in the configuration file.
+    :ivar topology: the groups as currently known; replaced on each change.
+    :ivar combined: ``topology`` plus the replicas that only the file lists.
+    :ivar request_refresh: a hook that polls a group for its members at once. By default
+        it does nothing.
     """
 
     def __init__(self, topology: Topology) -> None:
@@ -44,16 +49,16 @@ class Book:
         self._seats: dict[str, Seats] = {}
         self._filed = {name: topology.member(name).address for name in topology.names}
         self._addresses = dict(self._filed)
-        # Never forgotten: an address without a name would be dialled in clear.
+        # Never pruned, because an address without a name would be dialled without TLS.
         self._names = {address: name for name, address in self._filed.items()}
         self._watchers: dict[object, Callable[[], None]] = {}
 
     def seats(self, group: str) -> Seats | None:
-        """The newest that a replica of ``group`` has said, if one has."""
+        """Return the newest membership report for ``group``, if there is one."""
         return self._seats.get(group)
 
     def learn(self, group: str, seats: Seats) -> None:
-        """Take what a replica of ``group`` says, if that is news."""
+        """Record a membership report for ``group`` if it is newer than the last."""
         known = self._seats.get(group)
         if known and (seats.epoch, seats.index) <= (known.epoch, known.index):
             return
@@ -67,9 +72,9 @@ class Book:
             changed()
 
     def note(self, name: str, address: str) -> str:
-        """Remember where a log or a hello has ``name``; return where to dial it.
+        """Record an address from a log or handshake, and return the one to dial.
 
-        Either address is empty where none is known.
+        An empty string stands for an unknown address, in the argument and the result.
         """
         if address and name not in self._filed:
             self._addresses[name] = address
@@ -79,18 +84,18 @@ class Book:
         return self.address_of(name)
 
     def address_of(self, name: str) -> str:
-        """Where ``name`` is, or was last; empty where that is unknown."""
+        """Return the last known address of ``name``, or an empty string."""
         return self._addresses.get(name, "")
 
     def _claim(self, name: str) -> tuple[bool, int]:
         return not self.is_removed(name), place_of(name)
 
     def name_at(self, address: str) -> str | None:
-        """Who is at ``address``: the newest of those who were."""
+        """Return the name of the newest replica that has used ``address``."""
         return self._names.get(address)
 
     def is_removed(self, name: str) -> bool:
-        """Say whether ``name`` is known to have been a member, and to be none now."""
+        """Return whether ``name`` is known to have been removed from its group."""
         return any(
             self.filed.group(group).could_name(name)
             and place_of(name) < seats.places
@@ -99,7 +104,7 @@ class Book:
         )
 
     def watch(self, changed: Callable[[], None]) -> Callable[[], None]:
-        """Have ``changed`` called after all news; return what ends that."""
+        """Call ``on_change`` after each update. Return an unsubscribe function."""
         key = object()
         self._watchers[key] = changed
 
@@ -110,7 +115,7 @@ class Book:
 
 
 def _seated(group: Group, addresses: Mapping[str, str], seats: Seats) -> Group:
-    """``group`` with those members whose address is known."""
+    """Return ``group`` with the members whose addresses are known."""
     places = max([seats.places, *(place_of(name) + 1 for name in addresses)])
     names = [group.name_at(place) for place in range(places)]
     return replace(

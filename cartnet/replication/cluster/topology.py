@@ -1,4 +1,4 @@
-"""The groups of a cluster, each one replicated log, and their members."""
+"""The Raft groups of a cluster and their members."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ Kind = Literal["balancer", "shard", "inventory"]
 BALANCERS: Final = "lb"
 INVENTORY: Final = "it"
 VACANT: Final = "-"
-"""In a line of addresses: the place of a replica that was removed."""
+"""Stands for a removed replica in a list of addresses."""
 
 
 @dataclass(frozen=True)
@@ -29,10 +29,12 @@ class Member:
 
 @dataclass(frozen=True)
 class Group:
-    """One replicated log and its replicas, in the configuration's order.
+    """A Raft group and its replicas, in the order of the configuration file.
 
-    :ivar vacant: the names of the places without a replica; none is given again.
-    :ivar learners: those members that have no vote yet, which only a log can say.
+    Each replica has a numbered slot, which determines its name.
+
+    :ivar vacant: the names of slots without a replica. Names are never reused.
+    :ivar learners: the members that cannot vote yet. Only the log records these.
     """
 
     name: str
@@ -43,39 +45,39 @@ class Group:
 
     @property
     def places(self) -> int:
-        """How many names have been given."""
+        """The number of replica names ever assigned."""
         return len(self.members) + len(self.vacant)
 
     def name_at(self, place: int) -> str:
-        """The name of a place, counted from 0."""
+        """Return the replica name for a zero-based slot."""
         return replica_names(self.name, self.kind, place + 1)[place]
 
     def could_name(self, name: str) -> bool:
-        """Say whether ``name`` has the form of its replicas' names."""
+        """Return whether ``name`` has the form of this group's replica names."""
         stem = re.escape(self.name_at(0).removesuffix("0"))
         return re.fullmatch(f"{stem}(0|[1-9][0-9]?)", name) is not None
 
     @property
     def section(self) -> str:
-        """What the configuration's section for it is called."""
+        """The name of this group's section in the configuration file."""
         return f"shard:{self.name}" if self.kind == "shard" else self.kind
 
     @property
     def line(self) -> str:
-        """What stands behind ``replicas =`` in that section."""
+        """The value of ``replicas =`` in this group's section."""
         addresses = {member.name: member.address for member in self.members}
         names = replica_names(self.name, self.kind, self.places)
         return " ".join(addresses.get(name, VACANT) for name in names)
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """The names of those members that make majorities."""
+        """The names of the members that count towards a quorum."""
         return tuple(name for name in self.names if name not in self.learners)
 
     def member(self, name: str) -> Member:
-        """Look a member up by its name.
+        """Return the member called ``name``.
 
-        :raises KeyError: if this group has none of that name.
+        :raises KeyError: if there is no such member.
         """
         for member in self.members:
             if member.name == name:
@@ -95,25 +97,25 @@ class Group:
 
     @cached_property
     def members_hash(self) -> str:
-        """Hex that is equal where the group's name and set of members are equal."""
+        """A hex digest of the group's name and its set of members."""
         members = sorted([each.name, each.address] for each in self.members)
         text = json.dumps([self.name, members], separators=(",", ":"))
         return hashlib.sha256(text.encode()).hexdigest()
 
 
 def replica_names(group_name: str, kind: Kind, count: int) -> tuple[str, ...]:
-    """Name a group's replicas: ``lb0 lb1``, ``it0 it1``, ``s1r0 s1r1``."""
+    """Return a group's replica names, such as ``lb0 lb1`` or ``s1r0 s1r1``."""
     stem = f"{group_name}r" if kind == "shard" else group_name
     return tuple(f"{stem}{index}" for index in range(count))
 
 
 def place_of(replica_name: str) -> int:
-    """The place that a replica's name stands for: 2 for ``s1r2``."""
+    """Return the slot number in a replica name: 2 for ``s1r2``."""
     return int(replica_name.removeprefix(replica_name.rstrip(digits)))
 
 
 def places_of(replica_names: Iterable[str]) -> int:
-    """How many names were given at least, where these were."""
+    """Return the number of slots that these replica names imply."""
     return max(map(place_of, replica_names), default=-1) + 1
 
 
@@ -137,9 +139,9 @@ class Topology:
     groups: tuple[Group, ...]
 
     def group(self, name: str) -> Group:
-        """Look a group up by its name.
+        """Return the group called ``name``.
 
-        :raises KeyError: if there is none of that name.
+        :raises KeyError: if there is no such group.
         """
         for group in self.groups:
             if group.name == name:
@@ -147,7 +149,7 @@ class Topology:
         raise KeyError(name)
 
     def having(self, group: Group) -> Topology:
-        """The same, with ``group`` in place of the one of its name."""
+        """Return a copy in which ``group`` replaces the group of the same name."""
         groups = (group if each.name == group.name else each for each in self.groups)
         return replace(self, groups=tuple(groups))
 
@@ -166,7 +168,7 @@ class Topology:
 
     @property
     def names(self) -> tuple[str, ...]:
-        """Every replica's name, group after group."""
+        """The names of all replicas, ordered by group."""
         return tuple(name for group in self.groups for name in group.names)
 
     def group_of(self, replica_name: str) -> Group:
@@ -180,7 +182,7 @@ class Topology:
         raise KeyError(replica_name)
 
     def member(self, replica_name: str) -> Member:
-        """Find a replica, whatever its group.
+        """Find a replica in any group.
 
         :raises KeyError: if no group has a replica of that name.
         """

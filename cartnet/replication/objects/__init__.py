@@ -1,13 +1,13 @@
-"""State as immutable structs, each of which is a row of a table.
+"""Replicated state as immutable structs, each stored as a row of a table.
 
-Pure.
+This package is deterministic and does no I/O except through a given cursor.
 
 Read in this order::
 
     layout.py   maps structs to tables and columns
     tables.py   the object cache, and its deferred writes
     rows.py     computes the row changes for changed objects
-    group.py    a group's id, log time and version
+    group.py    a group's id, log time and format version
     machine.py  the interface of a state machine
     store.py    the interface of a group's store, on either engine
 """

@@ -1,4 +1,8 @@
-"""What every machine keeps: its group's id, the log's time, and the tables' version."""
+"""State common to all state machines: group id, log time and format version.
+
+Log time is derived from the timestamps that leaders put on commands. It is the same on
+every replica and never decreases.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +20,7 @@ if TYPE_CHECKING:
 FORMING: Final = Refusal(
     "unavailable", "The group is still being formed; try again in a moment."
 )
-"""What is answered, and not remembered, before the group's first command."""
+"""The rejection before the group's first command. It is not stored for retries."""
 
 
 def _group(tables: Tables) -> Group:
@@ -31,7 +35,7 @@ def group_id(tables: Tables) -> str | None:
 
 
 def found(tables: Tables, new_id: str) -> bool:
-    """Give the group its id; say whether it had none (a former one stands)."""
+    """Set the group's id unless it has one, and return whether it was set."""
     group = _group(tables)
     if group.group_id is not None:
         return False
@@ -41,7 +45,7 @@ def found(tables: Tables, new_id: str) -> bool:
 
 
 def first_version(tables: Tables) -> int:
-    """Return the version at the group's first command; 0 if that was below 7."""
+    """Return the format version at the group's first command, or 0 if below 7."""
     group = _group(tables)
     if group.group_id is None:
         FORMING.raise_()
@@ -49,27 +53,27 @@ def first_version(tables: Tables) -> int:
 
 
 def founding_id(tables: Tables) -> str | None:
-    """Return the id that the group was founded with, which :func:`rename` keeps."""
+    """Return the id that the group got at bootstrap, which :func:`rename` keeps."""
     known = group_id(tables)
     return known and known.partition("_")[0]
 
 
 def rename(tables: Tables, suffix: str) -> None:
-    """Give the group a new id that begins with its founding id.
+    """Give the group a new id that begins with its original id.
 
-    Replicas recognise their group by the founding id, so those from before the renaming
-    can still be fenced.
+    Replicas recognise their group by the original id, so replicas from before the
+    change can still be fenced.
     """
     tables.put(replace(_group(tables), group_id=f"{founding_id(tables)}_{suffix}"))
 
 
 def version(tables: Tables) -> int:
-    """Return the version of the tables (:mod:`cartnet.base.versions`)."""
+    """Return the tables' format version (:mod:`cartnet.base.versions`)."""
     return _group(tables).version
 
 
 def speak(tables: Tables, raised: int) -> None:
-    """Note a new version of the tables, which have its columns by now."""
+    """Record a new format version, after the tables have been migrated to it."""
     tables.put(replace(_group(tables), version=raised))
 
 
@@ -77,16 +81,17 @@ def speak(tables: Tables, raised: int) -> None:
 
 
 def time_at(tables: Tables, now: int) -> int:
-    """Return the log time of a command that would be stamped ``now``."""
+    """Return the log time that a command with the timestamp ``now`` would get."""
     group = _group(tables)
     return max(now + group.ahead, group.log_time)
 
 
 def advance(tables: Tables, stamped: int) -> tuple[int, bool]:
-    """Move log time on to a command's stamp; it never moves back.
+    """Advance log time to a command's timestamp, but never move it back.
 
-    Leaders' clocks differ, so a stamp may lie before the last one. Returns the
-    command's log time, and whether that is later than the last command's.
+    Leaders' clocks differ, so a timestamp may be earlier than the previous one.
+
+    :return: the command's log time, and whether log time advanced.
     """
     group = _group(tables)
     time = stamped + group.ahead
@@ -97,22 +102,22 @@ def advance(tables: Tables, stamped: int) -> tuple[int, bool]:
 
 
 def ahead(tables: Tables, now: int) -> tuple[int, int]:
-    """Return by how many seconds log time is ahead of the clocks, which say ``now``: as
-    was noted, and beyond that.
+    """Return the recorded and the unrecorded seconds that log time is ahead.
 
-    It is once most clocks of a group were wrong: it cannot go back, and would stand
-    still until they have caught up.
+    Log time gets ahead of the clock ``now`` if most of a group's clocks were once
+    wrong. It cannot go back, so it stands still until the skew is recorded or the
+    clocks catch up.
     """
     group = _group(tables)
     return group.ahead, group.log_time - group.ahead - now
 
 
 def note_ahead(tables: Tables, by: int) -> None:
-    """Have log time go on at the clocks' pace, ``by`` seconds more ahead of them."""
+    """Add ``seconds`` to the recorded skew, so that log time advances again."""
     group = _group(tables)
     tables.put(replace(group, ahead=group.ahead + by))
 
 
 def date(tables: Tables, time: int) -> int:
-    """Return what a calendar says at a log time: that is for people."""
+    """Convert a log time to wall-clock time, for display."""
     return time - _group(tables).ahead

@@ -1,7 +1,7 @@
-"""How objects lie in tables: a struct is a table, and its fields are the columns.
+"""Maps structs to SQL tables, and their fields to columns.
 
-An object's ``lines``, if it has any, lie in a table of their own, whose rows begin with
-the object's key.
+A struct's ``lines`` field, if it has one, is stored in a child table whose rows begin
+with the parent's key.
 """
 
 from __future__ import annotations
@@ -37,22 +37,22 @@ Row = tuple[Any, ...]
 
 HASH_BYTES: Final = 32
 
-# MessagePack tells integers, text, null and blobs apart, each in its shortest form.
+# MessagePack is canonical here, and distinguishes integers, text, null and blobs.
 _encode = msgspec.msgpack.Encoder().encode
 _HASH: Final = blake2b(digest_size=HASH_BYTES)
 _number = int.from_bytes
 
 
 class Since(NamedTuple):
-    """Stands beside a field's type: the version that has added its column."""
+    """An ``Annotated`` marker: the format version that added a field's column."""
 
     version: int
 
 
 class Column(NamedTuple):
-    """A column, as its struct's field has it.
+    """A column, derived from a struct field.
 
-    :ivar default: what rows from before the column have there: an integer or null.
+    :ivar default: the value in rows that predate the column: an integer or null.
     """
 
     name: str
@@ -68,14 +68,14 @@ class Column(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class Table:
-    """One table, and the statements that write it.
+    """A table's definition, and the SQL statements that write to it.
 
-    Every file begins with the tables of release 0.1.0. An entry of the log, or a
-    snapshot, adds what the group's version has besides, always behind the columns that
-    are there. So a table's columns have one order in all files.
+    Every database starts with the schema of release 0.1.0. Migrations, triggered by a
+    log entry or a snapshot, only append columns, so the column order is the same in all
+    databases.
 
-    :ivar key: the columns that tell its rows apart.
-    :ivar primary: the primary key, where that is another.
+    :ivar key: the columns that identify a row.
+    :ivar primary: the primary key, which may differ from ``key``.
     """
 
     name: str
@@ -86,7 +86,7 @@ class Table:
     indexes: tuple[str, ...] = ()
 
     def create(self, cursor: Cursor) -> None:
-        """Make it as the first release had it, where it is missing."""
+        """Create the table with its original columns, unless it exists."""
         first = self.first_columns
         parts = [each.definition for each in first]
         if len(self.primary) == 1:
@@ -100,7 +100,7 @@ class Table:
         self.index(cursor, 0, versions.FIRST)
 
     def index(self, cursor: Cursor, above: int, version: int) -> None:
-        """Make the indexes of columns that came with some versions, as they do."""
+        """Create the indexes added after version ``above``, up to ``version``."""
         for index in self.indexes:
             words = set(re.findall(r"\w+", index))
             since = max(each.since for each in self.columns if each.name in words)
@@ -109,17 +109,17 @@ class Table:
 
     @cached_property
     def first_columns(self) -> list[Column]:
-        """Those that the first release had."""
+        """The columns that the table had in the first format version."""
         return [each for each in self.columns if each.since == versions.FIRST]
 
     @cached_property
     def width(self) -> int:
-        """How many columns the newest version has."""
+        """The number of columns in the newest format version."""
         return len(self.columns)
 
     @cached_property
     def _added(self) -> tuple[tuple[int, int | None], ...]:
-        """Position and default of each added column, the last first."""
+        """The position and default of each added column, last column first."""
         added = [
             (at, each.default)
             for at, each in enumerate(self.columns)
@@ -129,10 +129,10 @@ class Table:
 
     @cached_property
     def hash(self) -> Callable[[Row], int]:
-        """Return the hash of a row, by which replicas compare it.
+        """The function that hashes a row for the digest.
 
-        An added column counts from the first value on that differs from its default,
-        so that adding it changes no row.
+        Trailing added columns that hold their defaults are ignored, so a migration does
+        not change any row's hash.
         """
         name, added = self.name, self._added
 
@@ -154,7 +154,7 @@ class Table:
         """Return the sum of some rows' hashes."""
         if self._added:
             return sum(map(self.hash, rows))
-        # As `hashed`, without a call of ours for each: an add has four such rows.
+        # Inline `hash_row` for speed: each add_to_cart hashes four such rows.
         name, total = (self.name,), 0
         for row in rows:
             hashing = _HASH.copy()
@@ -163,14 +163,14 @@ class Table:
         return total
 
     def upsert(self, width: int, rows: int = 1) -> str:
-        """The statement that writes so many rows of so many columns."""
+        """Return the statement that upserts ``rows`` rows of ``width`` columns."""
         known = self._upserts.get((width, rows))
         if known is None:
             names = [each.name for each in self.columns[:width]]
             rest = [name for name in names if name not in self.key]
             changes = ", ".join(f"{name} = excluded.{name}" for name in rest)
-            # Else SQLite copies each page that the rows touch, to take them back where
-            # a later one fails. Then the whole transaction is taken back anyway.
+            # OR FAIL stops SQLite from journalling pages for a statement rollback. On
+            # failure the whole transaction is rolled back anyway.
             verb = "INSERT" if rows == 1 else "INSERT OR FAIL"
             marks = f"({', '.join('?' * width)})"
             known = self._upserts[width, rows] = (
@@ -186,7 +186,7 @@ class Table:
 
     @cached_property
     def key_of(self) -> Callable[[Row], Row]:
-        """Return the key of a row."""
+        """The function that extracts a row's key."""
         names = [each.name for each in self.columns]
         places = [names.index(name) for name in self.key]
         return lambda row: tuple([row[at] for at in places])
@@ -196,22 +196,21 @@ class Table:
         return " AND ".join(f"{name} = ?" for name in self.key)
 
     def delete(self, rows: int = 1) -> str:
-        """The statement that deletes the rows of so many keys."""
+        """Return the statement that deletes ``rows`` rows by key."""
         return f"DELETE FROM {self.name} WHERE {' OR '.join([self.where_key] * rows)}"
 
 
 @lru_cache(CATALOGUE_ITEMS_MAX)
 def interned(name: str | int) -> Any:
-    """Return one object for all equal names of lines: carts share their items' ids,
-    which then are in the processor's cache.
+    """Intern a line's key, so that carts share item ids and hit the CPU cache.
 
-    Not ``sys.intern``, whose strings Python 3.12 never frees.
+    ``sys.intern`` is unsuitable, because Python 3.12 never frees its strings.
     """
     return name
 
 
 def hashed(row: Row) -> int:
-    """Return the hash of a row, the name of its table first."""
+    """Return the hash of a row whose first element is its table's name."""
     hashing = _HASH.copy()
     hashing.update(_encode(row))
     return _number(hashing.digest())
@@ -223,13 +222,13 @@ TABLES: Final[dict[str, Table]] = {}
 
 @dataclass(frozen=True, eq=False)
 class Layout:
-    """How one kind of object lies in tables.
+    """The mapping of one struct type to its tables.
 
-    :ivar key: returns what an object is found by: a field, or a tuple of several.
-    :ivar always: there is one from the start, with its defaults.
-    :ivar kept: whether an object stays in memory once it has been written, or (None)
-        the knowledge that there is none.
-    :ivar line: the kind of its lines, which lie in ``lines``.
+    :ivar key: returns an object's key: one field, or a tuple of several.
+    :ivar always: whether the table starts with one row of default values.
+    :ivar kept: whether an object stays cached after it is flushed. A predicate decides
+        per object, and gets None for a deleted one.
+    :ivar line: the struct type of the object's lines, which are stored in ``lines``.
     """
 
     kind: Any
@@ -247,12 +246,12 @@ class Layout:
 
     @cached_property
     def find(self) -> str:
-        """The statement that reads the row of a key."""
+        """The statement that selects a row by its key."""
         return f"SELECT * FROM {self.table.name} WHERE {self.table.where_key}"
 
     @cached_property
     def find_lines(self) -> str:
-        """The statement that reads the lines of a key."""
+        """The statement that selects an object's lines by its key."""
         assert self.lines is not None
         names = ", ".join(
             each.name for each in self.lines.columns[len(self.table.key) :]
@@ -268,13 +267,13 @@ class Layout:
 
     @cached_property
     def line_name(self) -> Callable[[Any], Any]:
-        """What tells a line from the object's others."""
+        """The function that returns a line's key within its parent."""
         assert self.lines is not None
         return attrgetter(self.lines.key[-1])
 
 
 LAYOUTS: Final[dict[type, Layout]] = {}
-"""How each kind of object lies in tables."""
+"""The layout of each stored struct type."""
 
 
 def stored(
@@ -288,11 +287,11 @@ def stored(
     always: bool = False,
     kept: bool | Callable[[Any], bool] = False,
 ) -> Callable[[type[S]], type[S]]:
-    """Keep the objects of a struct in a table.
+    """Return a class decorator that maps a struct to the table ``name``.
 
-    :param key: the fields by which an object is found.
-    :param lines: the table of its last field, ``lines``: a tuple of structs, each told
-        from the others by its first field.
+    :param key: the fields that identify an object.
+    :param lines: the child table for the last field, ``lines``. That field is a tuple
+        of structs, each identified by its first field.
     """
 
     def define(kind: type[S]) -> type[S]:
@@ -341,7 +340,7 @@ def _columns(kind: Any) -> tuple[Column, ...]:
 
 
 def create(cursor: Cursor, kinds: Iterable[Any]) -> None:
-    """Make the tables of some kinds of objects where they are missing."""
+    """Create any missing tables for the given struct types."""
     for kind in kinds:
         layout = LAYOUTS[kind]
         layout.table.create(cursor)
@@ -359,7 +358,7 @@ def create(cursor: Cursor, kinds: Iterable[Any]) -> None:
 def add_columns(
     cursor: Cursor, present: Collection[str], above: int, version: int
 ) -> None:
-    """Add what the versions above one, up to another, have in the tables present."""
+    """Migrate the ``present`` tables from version ``above`` to ``version``."""
     for table in [TABLES[name] for name in present if name in TABLES]:
         for column in table.columns:
             if above < column.since <= version:

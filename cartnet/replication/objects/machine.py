@@ -1,9 +1,9 @@
-"""The replicated state machine: commands in, answers out, tables in between.
+"""The interface of a replicated state machine.
 
-A machine is a function of its objects and the command: no clock, no randomness, no
-float, every search whose order matters ordered. What depends on state is decided before
-the first write and returned; an :meth:`Machine.apply` that raises has met a broken
-belief, and stops the replica.
+A state machine must be deterministic: it uses no clock, randomness or floating point,
+and sorts every query whose order matters. It validates a command before its first write
+and returns a rejection as a value. An exception from :meth:`Machine.apply` means that
+an invariant is broken, and stops the replica.
 """
 
 from __future__ import annotations
@@ -26,22 +26,22 @@ __all__ = ["Answer", "Machine", "Refusal", "group_id", "machine_for"]
 
 
 class Machine(Protocol):
-    """What storage applies committed entries to."""
+    """A state machine, to which storage applies committed entries."""
 
     @property
     def kinds(self) -> tuple[Any, ...]:
-        """The kinds of objects that it keeps."""
+        """The struct types that this state machine stores."""
 
     def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
         """Apply the command of the log entry at ``index``.
 
         ``payload`` is the JSON of a :class:`~cartnet.shop.machines.commands.Stamped`.
-        Indexes grow from call to call; that none is applied twice is the caller's part.
+        The caller must pass increasing indexes and apply each entry only once.
         """
 
 
 def machine_for(kind: Kind) -> Machine:
-    """Return the machine that a kind of group replicates."""
+    """Return the state machine for a kind of group."""
     match kind:
         case "balancer":
             return Directory()

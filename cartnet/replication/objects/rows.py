@@ -1,4 +1,4 @@
-"""The rows by which tables have to change, for objects that have."""
+"""Converts changed objects into the rows to insert, update and delete."""
 
 from __future__ import annotations
 
@@ -10,16 +10,17 @@ from msgspec.structs import astuple
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table
 
 Changes = dict[type, list[tuple[Any, Any]]]
-"""What objects were and what they are, by their kind; None is none."""
+"""``(old, new)`` pairs of objects by struct type. None means that the object is absent.
+"""
 
 
 class Difference:
-    """How one table changes.
+    """The row changes for one table.
 
-    :ivar added: rows whose keys had none.
-    :ivar removed: rows whose keys have none now.
-    :ivar replaced: rows as they were, and
-    :ivar updated: the same as they are.
+    :ivar added: the rows to insert.
+    :ivar removed: the rows to delete.
+    :ivar replaced: the old values of the updated rows.
+    :ivar updated: the new values of the updated rows.
     """
 
     def __init__(self, table: Table) -> None:
@@ -30,13 +31,13 @@ class Difference:
         self.updated: list[Row] = []
 
     def digest(self) -> int:
-        """Return by how much the digest of the tables changes."""
+        """Return the amount by which these changes alter the digest."""
         digest = self.table.digest
         return digest(self.added + self.updated) - digest(self.removed + self.replaced)
 
 
 def differences(changes: Changes) -> Iterator[Difference]:
-    """Give the difference of each table that changed objects lie in."""
+    """Yield the row changes for each table that ``changes`` affects."""
     for kind, changed in changes.items():
         layout = LAYOUTS[kind]
         yield _of_objects(layout.table, changed)
@@ -65,11 +66,11 @@ def _of_lines(
         key = layout.key_columns(layout.key(old or new))
         old_lines = () if old is None else old.lines
         lines = () if new is None else new.lines
-        if lines[: len(old_lines)] == old_lines:  # As after most adds.
+        if lines[: len(old_lines)] == old_lines:  # Fast path: only appended.
             for line in lines[len(old_lines) :]:
                 rows.added.append(key + astuple(line))
             continue
-        if not lines:  # As after a checkout.
+        if not lines:  # Fast path: emptied, as by a checkout.
             rows.removed += [key + astuple(line) for line in old_lines]
             continue
         before = {name(line): line for line in old_lines}

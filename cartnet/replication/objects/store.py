@@ -1,6 +1,7 @@
-"""The port below the calls: where a group's objects are kept, whatever keeps them.
+"""The interface between request handlers and a storage engine.
 
-Calls make commands and queries, and know no more than this of what becomes of them.
+Handlers submit commands and queries, without knowing whether Raft or PostgreSQL
+executes them.
 """
 
 from __future__ import annotations
@@ -20,58 +21,57 @@ T = TypeVar("T")
 
 
 class Store(Protocol):
-    """One group's objects, as this process has them.
+    """This process's access to one group's state.
 
-    A command is applied whole, in one order with all others, and never lost once it is
-    answered. A group may be served by several processes, of which one takes commands.
+    Commands are atomic, totally ordered, and durable once acknowledged. Several
+    processes may serve a group, and its leader accepts the commands.
     """
 
     @property
     def name(self) -> str:
-        """This process's part in the group, such as ``s1r0``."""
+        """This member's name, such as ``s1r0``."""
 
     @property
     def group(self) -> Group: ...
 
     @property
     def leads(self) -> bool:
-        """Whether commands are taken here."""
+        """Whether this member accepts commands."""
 
     @property
     def leader(self) -> str | None:
-        """The name of the part that takes them, as far as is known here."""
+        """The name of the leader, if it is known."""
 
     @property
     def version(self) -> int:
-        """What all parts can apply (:mod:`cartnet.base.versions`), as far as is
-        known."""
+        """The format version that all members are known to support."""
 
     @property
     def settles(self) -> bool:
-        """Whether a checkout is decided by the command that begins it."""
+        """Whether a checkout completes in the single command that begins it."""
 
     def now(self) -> int:
-        """What a command would be stamped with, in Unix seconds.
+        """Return the timestamp that a command would get, in Unix seconds.
 
-        Wall clocks jump; whatever is judged as a command would judge it goes by this.
+        Wall clocks can jump, so any check that must agree with a command uses this.
         """
 
     def ahead(self, seconds: int) -> None:
-        """Have operators see by how much these times are ahead of the clocks."""
+        """Publish how far log time is ahead of the clocks, for monitoring."""
 
     def propose(self, command: Command) -> Deferred[Answer]:
-        """Have a command applied, stamped with :meth:`now`.
+        """Apply a command with the timestamp :meth:`now`.
 
-        Fires with the machine's answer once nothing can take it back. Fails with
-        :class:`~cartnet.base.errors.Refused`: ``not_leader`` (details ``leader``: its
-        address or null), ``overloaded``, ``too_large`` and ``unavailable`` mean not
-        done; ``timeout`` means unknown.
+        Fires with the state machine's result once the command is committed. Fails with
+        :class:`~cartnet.base.errors.ApiError`. After ``timeout`` the outcome is
+        unknown. After ``not_leader`` (whose detail ``leader`` is an address or null),
+        ``overloaded``, ``too_large`` or ``unavailable``, the command was not applied.
         """
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
-        """Run a query over the objects.
+        """Run a query that sees every command acknowledged before this call.
 
-        It sees all that was answered before it was asked; a ``stale`` one what this
-        part has by now, at once. Fails with :class:`~cartnet.base.errors.Refused`:
-        ``not_leader``, ``unavailable`` or ``overloaded``.
+        A ``stale`` query instead runs at once on this member's current state. Fails
+        with :class:`~cartnet.base.errors.ApiError`: ``not_leader``, ``unavailable`` or
+        ``overloaded``.
         """

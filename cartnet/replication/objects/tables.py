@@ -1,8 +1,7 @@
-"""A machine's objects in memory, and the tables that follow them.
+"""A write-back cache of a state machine's objects over its SQL tables.
 
-A machine gets objects, which never change, and puts others in their place. What has
-changed is written together, one statement a table, so that a machine needs SQL for
-searches alone.
+Objects are immutable: a state machine gets one and puts a replacement. Changes are
+flushed in batches, so a state machine needs SQL only for searches.
 """
 
 from __future__ import annotations
@@ -27,29 +26,29 @@ S = TypeVar("S", bound=msgspec.Struct)
 T = TypeVar("T")
 
 _ByKind = dict[type, dict[Any, Any]]
-"""Objects by kind and key; None where a key is known to have none."""
+"""Objects by struct type and key. None records that a key has no object."""
 
 _MISSING: Final = object()
 
 
 class NotInMemory(Exception):
-    """More is needed than the objects that are in memory."""
+    """The operation needs data that is not cached."""
 
 
 class Tables:
-    """The objects that one connection's tables hold, changed ones included.
+    """The objects in one connection's tables, including unflushed changes.
 
-    A writer's stay in memory from one transaction to the next, as far as their kind is
-    ``kept``; nobody else may write to the tables meanwhile.
+    The writer's cache survives between transactions for types whose layout is ``kept``,
+    so nothing else may write to the tables.
 
-    :ivar cursor: for searches; it sees what has been flushed.
-    :ivar change: of the digest, by all that has been flushed.
-    :ivar notes: what a machine has worked out of its tables, by whatever key; forgotten
-        along with the objects. Change them by :meth:`note`.
+    :ivar cursor: the cursor for searches. It sees only flushed changes.
+    :ivar digest_delta: the change to the digest from flushes that is not saved yet.
+    :ivar notes: values that a state machine derives from its tables. They are cleared
+        with the cache. Set them with :meth:`note`.
     :ivar keys_used: the notes of :mod:`~cartnet.shop.machines.idempotency`, by
         username.
-    :ivar held: how many lines of objects, and notes, are in memory; about.
-    :ivar generation: counts how often all was forgotten.
+    :ivar extra_size: the approximate number of cached lines and notes.
+    :ivar generation: the number of times that the cache has been cleared.
     """
 
     def __init__(self, cursor: Cursor) -> None:
@@ -61,11 +60,11 @@ class Tables:
         self.held = self.generation = 0
         self._before: _ByKind = defaultdict(dict)
         self._widths: dict[str, int] = {}
-        # What an attempt has assigned, with what was there before.
+        # The undo log of `run_in_memory`: (dict, key, previous value).
         self._undo: list[tuple[dict[Any, Any], Any, Any]] | None = None
 
     def get(self, kind: type[S], key: Any) -> S | None:
-        """Return the object of a key, or ``None``; several fields come as a tuple."""
+        """Return the object with ``key``, or None. A composite key is a tuple."""
         found: S | None
         try:
             found = self._known[kind][key]
@@ -74,7 +73,7 @@ class Tables:
         return found
 
     def put(self, new: msgspec.Struct) -> None:
-        """Keep an object, in place of any of its key."""
+        """Insert an object, or replace the one with the same key."""
         kind = type(new)
         known, key = self._known[kind], LAYOUTS[kind].key(new)
         old = known[key] if key in known else self._read(kind, key)
@@ -84,7 +83,7 @@ class Tables:
         known[key] = new
 
     def add(self, new: msgspec.Struct) -> None:
-        """Keep an object whose key is known to have none."""
+        """Insert an object whose key is known to be unused, without a lookup."""
         kind = type(new)
         known, key = self._known[kind], LAYOUTS[kind].key(new)
         old = known.get(key)
@@ -94,29 +93,29 @@ class Tables:
         known[key] = new
 
     def remove(self, old: msgspec.Struct) -> None:
-        """Drop the object of this one's key."""
+        """Delete the object that has the same key as ``old``."""
         self.put(old)
         self.know_none(type(old), LAYOUTS[type(old)].key(old))
 
     def know(self, found: msgspec.Struct) -> None:
-        """Take an object that somebody else has read."""
+        """Cache an object that the caller has already read."""
         self._known[type(found)][LAYOUTS[type(found)].key(found)] = found
 
     def know_none(self, kind: type[msgspec.Struct], key: Any) -> None:
-        """Take it from somebody else that a key has no object."""
+        """Cache the fact that no object has ``key``."""
         self._known[kind][key] = None
 
     def note(self, key: Any, value: Any, among: dict[Any, Any] | None = None) -> None:
-        """Put something into the notes, or into a dict that is one of them."""
+        """Set a value in :attr:`notes`, or in the dict ``among``, with undo support."""
         where = self.notes if among is None else among
         if self._undo is not None:
             self._undo.append((where, key, where.get(key, _MISSING)))
         where[key] = value
 
     def attempt(self, act: Callable[..., T], *arguments: Any) -> T:
-        """Do ``act(self, *arguments)`` with what is in memory, or nothing at all.
+        """Call ``function(self, *arguments)`` using only the cache.
 
-        :raises NotInMemory: that is not enough: all is as it was.
+        :raises NotInMemory: on a cache miss, after undoing the function's changes.
         """
         self.cursor = _NO_CURSOR
         undo: list[tuple[dict[Any, Any], Any, Any]] = []
@@ -134,13 +133,15 @@ class Tables:
             self._undo = None
 
     def select(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
-        """Search for objects by SQL: what follows ``WHERE``."""
+        """Flush, then return the objects that match an SQL ``WHERE`` condition."""
         self.flush()
         return self.search(kind, condition, *parameters)
 
     def search(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
-        """Do as :meth:`select` where nothing that it could find has changed since the
-        last flush: that costs no writing."""
+        """Query like :meth:`select`, but without flushing first.
+
+        The caller must know that no unflushed change affects the result.
+        """
         layout = LAYOUTS[kind]
         self.cursor.execute(
             f"SELECT * FROM {layout.table.name} WHERE {condition}", parameters
@@ -149,20 +150,20 @@ class Tables:
 
     @property
     def unwritten(self) -> int:
-        """How many objects have changed since the last flush."""
+        """The number of objects changed since the last flush."""
         return _count(self._before)
 
     def flush(self) -> None:
-        """Write what has changed since the last time."""
+        """Write all pending changes to the tables."""
         if self._before:
             if self._undo is not None:
                 raise NotInMemory
             self.write(self.cursor, self.take())
 
     def take(self) -> Changes:
-        """Hand over what has changed since the last time, for :meth:`write`.
+        """Remove and return the pending changes, for :meth:`write`.
 
-        Until that is done, nobody may read these tables.
+        The tables must not be read until those changes are written.
         """
         changes: Changes = {}
         before, self._before = self._before, defaultdict(dict)
@@ -184,7 +185,7 @@ class Tables:
         return changes
 
     def write(self, cursor: Cursor, changes: Changes) -> None:
-        """Write what was handed over. Another thread may use the objects meanwhile."""
+        """Write detached changes. Another thread may use the cache meanwhile."""
         for rows in differences(changes):
             table = rows.table
             self.change += rows.digest()
@@ -197,10 +198,11 @@ class Tables:
                 cursor.execute(table.upsert(width, size), values)
 
     def adopt(self, read: Tables) -> None:
-        """Keep the objects that a reader has found, as far as there is room.
+        """Copy a reader's cached objects into this cache, while there is room.
 
-        It must have seen all that was flushed when :attr:`generation` became what it
-        is. Whatever has changed since is in memory, and stays as it is there.
+        The reader must have seen everything that was flushed when the current
+        :attr:`generation` began. Later changes are already cached and are not
+        overwritten.
         """
         room = OBJECTS_KEPT_MAX // 2 - _count(self._known)
         for kind, objects in read._known.items():
@@ -210,14 +212,15 @@ class Tables:
             for key, found in objects.items():
                 if self.held >= room:
                     return
-                # Anybody can make up sessions and items, but not users.
+                # Cache absence only for carts: any client can invent session and item
+                # ids, but not users.
                 if key not in known and (found is not None or kind is Cart):
                     known[key] = found
                     room -= 1
                     self.held += len(getattr(found, "lines", ()))
 
     def forget(self) -> None:
-        """Read all anew from now on: somebody else has changed the tables, perhaps."""
+        """Clear the cache, for example because the tables were changed directly."""
         assert not self._before, "flushed first"
         self.generation += 1
         for known in self._known.values():
@@ -251,7 +254,7 @@ class Tables:
         return made
 
     def _width(self, cursor: Cursor, table: Table) -> int:
-        """How many columns a table has here by now."""
+        """Return the number of columns that a table currently has."""
         width = self._widths.get(table.name)
         if width is None:
             cursor.execute(f"PRAGMA table_info({table.name})")
@@ -260,7 +263,7 @@ class Tables:
 
 
 class _NoCursor:
-    """Stands where only memory may be used."""
+    """A stand-in cursor that raises :class:`NotInMemory` on any use."""
 
     def __getattr__(self, name: str) -> NoReturn:
         raise NotInMemory(name)
@@ -270,9 +273,9 @@ _NO_CURSOR: Final = cast("Cursor", _NoCursor())
 
 
 class Memory(Tables):
-    """What a writer's tables have in memory, for another thread to get.
+    """A read-only view of the writer's cache, for use by another thread.
 
-    All else raises :class:`NotInMemory`: it has no cursor, and nothing can be changed.
+    A cache miss or an attempt to write raises :class:`NotInMemory`.
     """
 
     def __init__(self, tables: Tables) -> None:
@@ -293,10 +296,10 @@ def _lines(objects: Iterable[Any]) -> int:
 
 
 def _batches(rows: list[Row]) -> Iterator[tuple[int, list[Any]]]:
-    """Cut rows into batches; give the size of each, and the values of all its rows.
+    """Yield the size and the flattened values of each batch of rows.
 
-    Each statement gives the interpreter up and has to get it back, and so would each
-    row of an ``executemany``. The sizes are few, so that statements stay prepared.
+    Each statement releases and reacquires the GIL, as would each row of an
+    ``executemany``. Using only a few batch sizes keeps the statements prepared.
     """
     at = 0
     for size in STATEMENT_ROWS:

@@ -1,22 +1,23 @@
-"""Raft, after Ongaro's dissertation: pure, told everything, asked for what to do.
+"""The Raft consensus algorithm, as a state machine without I/O.
+
+It follows Diego Ongaro's dissertation (2014), and numbers such as (3.4) refer to its
+sections. As in etcd, time is counted in ticks, and the caller performs all writes and
+sends.
 
 Read in this order::
 
-    messages.py        what replicas say to each other and what they keep
-    raft.py            tick, step, propose, read, ready, advance; the term rule
-    voting.py          who gets a vote or a pre-vote: the same in every role
-    follower.py        waits for a leader
-    candidate.py       asks whether it could win (pre-vote), then asks for votes
-    leader.py          replicates, commits, confirms reads
-    progress.py        what a leader knows of one follower, and the window
-    digests.py         equal logs make equal tables: who is in the minority
-    reads.py           read-index: linearizable reads without a log entry
-    preference.py      the lexically smallest address leads: delays and hand-overs
-    log.py             terms of all entries, the newest entries themselves
-    configurations.py  who the members are, along the log
-    quorum.py          majorities
-    timing.py          every duration, in ticks
-
-Nothing here knows a clock, a socket, a disk or a thread: time is a number of ticks,
-and what must be written or sent is handed out.
+    messages.py        peer messages, log entries and the hard state
+    raft.py            the Raft class: tick, step, propose, read, ready, advance
+    voting.py          the rules for granting votes and pre-votes
+    follower.py        the follower role
+    candidate.py       the pre-candidate and candidate roles
+    leader.py          the leader role: replication, commitment and reads
+    progress.py        the leader's replication state and flow control per follower
+    digests.py         detects replicas whose tables have diverged
+    reads.py           linearizable reads with the read index protocol
+    preference.py      the preferred leader: election delays and leadership transfers
+    log.py             the in-memory part of the log
+    configurations.py  the cluster configurations in the log
+    quorum.py          majority arithmetic
+    timing.py          all durations, in ticks
 """

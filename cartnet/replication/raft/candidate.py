@@ -1,4 +1,4 @@
-"""A candidate asks for votes; before that it asks whether it could win (9.6)."""
+"""The pre-candidate (9.6) and candidate (3.4) roles."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class _Campaign:
-    """What pre-candidates and candidates have in common: the count of votes."""
+    """The vote counting that pre-candidates and candidates share."""
 
     leader: str | None = None
     in_lease = False
@@ -49,14 +49,14 @@ class _Campaign:
         raise AssertionError("a campaign has no lease")
 
     def voted(self) -> None:
-        """A vote for another, of a term that this campaign is not in any more."""
+        """Abandon the campaign after voting for another replica."""
         self.raft.become_follower(leader=None)
 
     def loop_was_held(self) -> None:
         self.ticks_waited = 0
 
     def leader_crashed(self, leader: str) -> None:
-        """Whoever led before: this replica campaigns already."""
+        """Ignore the crash, because this replica is already campaigning."""
 
     def step(self, sender: str, message: PeerMessage) -> None:
         match message:
@@ -73,7 +73,7 @@ class _Campaign:
                 | InstallSnapshotReply()
                 | TimeoutNow()
             ):
-                pass  # From a term in which this replica had another role.
+                pass  # Left over from when this replica had another role.
             case PreVote() | RequestVote():
                 raise AssertionError("votes are considered before the roles")
             case _:
@@ -86,8 +86,9 @@ class _Campaign:
 class PreCandidate(_Campaign):
     """Asks every voter whether it would vote for this replica in the next term.
 
-    Its term stays, so a replica that was cut off disturbs nobody when it returns.
-    If its election in this term has timed out, votes that arrive late still count.
+    The term is not incremented, so a partitioned replica does not disrupt the group
+    when it rejoins. If this replica's election in the current term has timed out, late
+    votes for that election still count.
     """
 
     def __init__(self, raft: Raft, undecided: Candidate | None) -> None:
@@ -103,7 +104,7 @@ class PreCandidate(_Campaign):
             raft.send(voter, asked)
 
     def tick(self) -> None:
-        """Ask again; each rank at its own pace, so that two seldom win together."""
+        """Repeat the pre-vote at an interval that depends on rank, to avoid ties."""
         self.ticks_waited += 1
         if self.ticks_waited >= self.raft.preference.pre_vote_ticks():
             self.ticks_waited = 0
@@ -123,7 +124,7 @@ class PreCandidate(_Campaign):
 
 
 class Candidate(_Campaign):
-    """Stands for election in its term; its own vote counts once it is synced."""
+    """Requests votes in its term. Its own vote counts once it is synced to disk."""
 
     def __init__(self, raft: Raft, *, handed_over: bool) -> None:
         super().__init__(raft)
@@ -137,7 +138,7 @@ class Candidate(_Campaign):
             raft.send_when_synced(voter, asked)
 
     def tick(self) -> None:
-        """An election that nobody wins is tried again (3.4)."""
+        """Start a new pre-vote when the election times out (3.4)."""
         self.ticks_waited += 1
         if self.ticks_waited >= self.ticks_allowed:
             self.raft.become_pre_candidate(undecided=self)
@@ -157,14 +158,16 @@ class Candidate(_Campaign):
 
     @property
     def _has_lost(self) -> bool:
-        """Whether too few voters are left that could still grant their vote."""
+        """Whether too few voters remain for this election to be won."""
         left = self.raft.connected - self.refused - self.granted
-        # Its own vote may still be on its way to the disk.
+        # Count its own vote even if that is not synced yet.
         own = self.granted | {self.raft.name}
         return not self._are_majority(own | left)
 
     def _try_again_soon(self) -> None:
-        """Two that stood at one moment, as after a crash, need not wait for long: each
-        asks again at its own pace, so that one is the first."""
+        """Shorten the election timeout after a split vote.
+
+        The delay depends on rank, so the candidates do not collide again.
+        """
         soon = self.ticks_waited + self.raft.preference.pre_vote_ticks()
         self.ticks_allowed = min(self.ticks_allowed, soon)

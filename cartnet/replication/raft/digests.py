@@ -1,4 +1,7 @@
-"""Equal logs make equal tables: replicas compare digests of theirs (S4)."""
+"""Detects diverged replicas by comparing the digests of their tables (S4).
+
+Replicas that have applied the same log entries must have the same tables.
+"""
 
 from __future__ import annotations
 
@@ -11,10 +14,11 @@ from cartnet.replication.raft.quorum import majority
 
 
 class Digests:
-    """Digests of the machine's tables, by index and replica, as far as known here.
+    """The table digests known to this replica, by log index and voter.
 
-    :ivar last_index: the newest index of which this replica has a digest, 0 for none.
-    :ivar dispute: what the group cannot decide: as a leader found it, or was told.
+    :ivar last_index: the latest index for which this replica has a digest, or 0.
+    :ivar dispute: a disagreement without a majority, as found or announced by the
+        leader.
     """
 
     def __init__(self, name: str, voters: tuple[str, ...]) -> None:
@@ -28,24 +32,24 @@ class Digests:
         self._known: OrderedDict[int, dict[str, str]] = OrderedDict()
 
     def regroup(self, voters: tuple[str, ...]) -> None:
-        """These are the voters from now on."""
+        """Set the voters, and forget the digests of those that were removed."""
         for former in self._voters:
             if former not in (self._name, *voters):
                 self.forget(former)
         self._voters = voters
 
     def recorded(self, index: int, digest: str) -> None:
-        """This replica has applied ``index``."""
+        """Record this replica's digest at ``index``."""
         self.last_index = max(self.last_index, index)
         self._keep(index, self._name, digest)
         self._decide(index)
 
     def own(self, index: int) -> str | None:
-        """What this replica has recorded after ``index``."""
+        """Return this replica's digest at ``index``, if it has one."""
         return self._known.get(index, {}).get(self._name)
 
     def heard(self, index: int, voter: str, digest: str) -> str | None:
-        """``voter`` has applied ``index``; return what a majority has there, if any."""
+        """Record a voter's digest at ``index``, and return the majority's, if any."""
         self._keep(index, voter, digest)
         return self._decide(index)
 
@@ -62,19 +66,19 @@ class Digests:
 
     @property
     def in_doubt(self) -> bool:
-        """Whether tables differ and nobody knows whose are right."""
+        """Whether digests differ and no majority has settled which is right."""
         return self._open_index > 0 or self.dispute is not None
 
     def tick(self, awaited: Iterable[str], patience_ticks: int) -> None:
-        """As the leader: what stays without a majority becomes a dispute.
+        """On the leader, turn a disagreement without a majority into a dispute.
 
-        :param awaited: the voters that may still say what they have.
-        :param patience_ticks: for so long.
+        :param awaited: the voters that may still report a digest.
+        :param timeout_ticks: how long to wait for them.
         """
         if not self._open_index:
             return
         known = self._known.get(self._open_index, {})
-        if len(set(known.values())) < 2:  # One of them has a new file.
+        if len(set(known.values())) < 2:  # A disagreeing voter's storage was replaced.
             self._open_index = self._open_ticks = 0
             return
         self._open_ticks += 1
@@ -82,7 +86,8 @@ class Digests:
             known.keys() >= {self._name, *awaited}
         ):
             return
-        # With a new term comes a new index, of which not all have spoken yet.
+        # A new term brings a new index. Keep the old dispute until all its voters have
+        # reported on the new one.
         if self.dispute is None or known.keys() >= self.dispute.digests.keys():
             self.dispute = Dispute(self._open_index, dict(known))
 
@@ -94,12 +99,12 @@ class Digests:
             self.dispute = None
 
     def differing(self, index: int, digest: str) -> list[str]:
-        """The voters that are known to have another digest after ``index``."""
+        """Return the voters known to have a different digest at ``index``."""
         known = self._known.get(index, {})
         return sorted(voter for voter in known if known[voter] != digest)
 
     def forget(self, voter: str) -> None:
-        """What ``voter`` said was of another file, or has been dealt with."""
+        """Forget a voter's digests, once handled or when its storage is replaced."""
         for known in self._known.values():
             known.pop(voter, None)
 

@@ -1,4 +1,4 @@
-"""A follower waits for a leader, takes what it sends, and campaigns without one."""
+"""The follower role: accepts a leader's entries, and campaigns if there is none."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ if TYPE_CHECKING:
 
 
 class Follower:
-    """The role of every replica at start.
+    """The role in which every replica starts.
 
-    :ivar leader: whom it hears, None while it hears nobody.
-    :ivar in_lease: whether it heard a leader within the election timeout: it then
-        neither votes nor pre-votes for another (check-quorum, 4.2.3).
+    :ivar leader: the current leader, or None if none is known.
+    :ivar in_lease: whether a leader was heard from within the election timeout. If so,
+        this replica grants no votes or pre-votes (leader stickiness, 4.2.3).
     """
 
     def __init__(self, raft: Raft, leader: str | None, ticks_allowed: int) -> None:
@@ -59,30 +59,30 @@ class Follower:
             self.raft.become_pre_candidate()
 
     def put_off(self, sender: str, asked: PreVote) -> None:
-        """Only the lease stands against this pre-vote: it may end soon."""
+        """Save a pre-vote that only the lease prevents, in case the leader crashed."""
         self._put_off[sender] = asked
 
     def voted(self) -> None:
-        """Whoever got our vote gets the time to win."""
+        """Reset the election timer, to give the candidate time to win."""
         self._wait_again()
 
     def loop_was_held(self) -> None:
-        """Heartbeats may lie unread in a socket: leave time to read them first.
+        """Extend the election timeout, because heartbeats may be waiting unread.
 
-        By rank, or whoever was about to campaign would do so all at once.
+        The extension depends on rank, so that followers do not all campaign at once.
         """
         ticks = self.raft.ticks
         grace = 2 * ticks.heartbeat + self.raft.preference.rank() * ticks.rank
         self.ticks_waited = min(self.ticks_waited, self.ticks_allowed - grace)
 
     def leader_crashed(self, leader: str) -> None:
-        """The leader's process is gone: end its lease, pre-vote by rank, soon."""
+        """End the crashed leader's lease, and campaign after a short delay by rank."""
         if self.leader == leader:
             self.leader = None
             self.ticks_waited = 0
             self.ticks_allowed = self.raft.preference.crash_ticks(without=leader)
-            # Who noticed the crash first has asked already, and would ask again only
-            # after this replica's own turn.
+            # A replica that noticed the crash earlier has already asked. Answer it now,
+            # because its next request would come after this replica has campaigned.
             for sender, asked in self._put_off.items():
                 consider_pre_vote(self.raft, sender, asked)
             if self.ticks_allowed == 0:
@@ -92,7 +92,8 @@ class Follower:
         match message:
             case AppendEntries():
                 self._heard(sender)
-                # What is not taken while a snapshot is installed is sent again.
+                # Ignore entries during a snapshot installation. The leader resends
+                # them.
                 if not self.raft.installing:
                     self._append(sender, message)
             case Heartbeat():
@@ -125,14 +126,14 @@ class Follower:
                 | PreVoteReply()
                 | RequestVoteReply()
             ):
-                pass  # Answers to what this replica asked in another role.
+                pass  # Replies to requests that this replica sent in another role.
             case PreVote() | RequestVote():
                 raise AssertionError("votes are considered before the roles")
             case _:
                 assert_never(message)
 
     def _heard(self, leader: str) -> None:
-        """A message of the current term's leader has come."""
+        """Record a message from the current leader, and reset the election timer."""
         assert self.leader in (None, leader), "a term has one leader"
         if self.leader is None or self.ticks_waited:
             self.leader = leader
@@ -154,7 +155,7 @@ class Follower:
 
     def _append(self, leader: str, sent: AppendEntries) -> None:
         raft, log = self.raft, self.raft.log
-        # What is compacted here is committed, so the same in every later leader's log.
+        # Compacted entries are committed, so they match every later leader's log.
         is_compacted = sent.previous_index < log.base_index
         if not is_compacted and log.term(sent.previous_index) != sent.previous_term:
             self._reject(leader, sent)
@@ -177,7 +178,8 @@ class Follower:
         if match_index > log.base_index:
             raft.commit_through(min(sent.commit_index, match_index))
         if is_compacted:
-            # Both know more to be committed than was sent: that need not be sent.
+            # Acknowledge all that both sides know to be committed, so the leader skips
+            # it.
             known_index = min(sent.commit_index, raft.commit_index)
             match_index = max(match_index, known_index)
         self._matches(leader, match_index)
@@ -187,7 +189,7 @@ class Follower:
         self.raft.send_when_synced(leader, reply)
 
     def _consider_snapshot(self, leader: str, sent: InstallSnapshot) -> None:
-        """Take a part of a snapshot, unless the log has all that it holds."""
+        """Accept a snapshot part, unless the log already covers the snapshot."""
         raft = self.raft
         if raft.log.term(sent.last_index) == sent.last_term:
             raft.commit_through(sent.last_index)
@@ -197,7 +199,7 @@ class Follower:
             raft.output.snapshot_parts.append((leader, sent))
 
     def _reject(self, leader: str, sent: AppendEntries) -> None:
-        """Say where to go on, a whole conflicting term at a time (3.5)."""
+        """Reject an append, with a hint that skips the whole conflicting term (3.5)."""
         raft, log = self.raft, self.raft.log
         conflict_term = log.term(sent.previous_index)
         if conflict_term is None:

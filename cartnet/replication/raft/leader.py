@@ -1,4 +1,4 @@
-"""The leader replicates its log, commits what a majority has, and confirms reads."""
+"""The leader role: replicates and commits entries, and confirms reads."""
 
 from __future__ import annotations
 
@@ -37,15 +37,16 @@ _ACKED_ROUND = attrgetter("acked_round")
 
 
 class Leader:
-    """The role of the replica that won its term's election.
+    """The role of the replica that won the current term's election.
 
-    :ivar progress: of all that it has spoken with, and this replica's own.
-    :ivar changed_index: of its last entry that changes who counts.
-    :ivar handing_over_to: the voter that is to lead next; proposals wait meanwhile.
+    :ivar progress: the replication state of each peer and of this replica.
+    :ivar changed_index: the index of this leader's last admission or configuration
+        change.
+    :ivar transferee: the target of a leadership transfer, during which proposals wait.
     """
 
     in_lease = True
-    """While it leads a majority hears it, else it steps down (check-quorum, 6.2)."""
+    """Always true, because a leader steps down without a quorum (check-quorum, 6.2)."""
 
     def __init__(self, raft: Raft) -> None:
         self.raft = raft
@@ -68,10 +69,10 @@ class Leader:
         self._last_append = AppendEntries(raft.term, 0, 0, 0)
         self.first_index = next_index
 
-    # --- what the outside asks ------------------------------------------------------
+    # --- Called by Raft -------------------------------------------------------------
 
     def flush(self) -> None:
-        """Send what has come together since the last time: appends, commits, reads."""
+        """Send the pending appends, commit indexes and heartbeats for reads."""
         if self.reads and not self.reads.round_under_way and self.may_read:
             self._heartbeat()
         last_index = self.raft.log.last_index
@@ -86,12 +87,14 @@ class Leader:
 
     @property
     def may_read(self) -> bool:
-        """Whether an entry of this term is committed: only then the commit index
-        is known to be the newest (6.4, step 1)."""
+        """Whether an entry of this term is committed (6.4, step 1).
+
+        Until then the commit index may be out of date.
+        """
         return self.raft.commit_index >= self.first_index
 
     def hand_over(self, voter: str) -> None:
-        """Bring ``voter`` up to date, then ask it to campaign at once (3.10)."""
+        """Bring ``voter`` up to date, then send it :class:`TimeoutNow` (3.10)."""
         assert voter in self.raft.others
         assert voter in self.raft.voters
         self.raft.hand_over_pause.handed_over()
@@ -100,26 +103,26 @@ class Leader:
         self._timeout_now_sent = False
 
     def forget(self, voter: str) -> None:
-        """Nothing is known of ``voter``'s log any more."""
+        """Discard everything known about ``voter``'s log."""
         self.progress[voter] = Progress(self.raft.log.last_index + 1)
 
     def connected(self, voter: str) -> None:
-        """A new connection: what was sent on the old one may be lost."""
+        """Probe ``voter`` again, since messages on its old connection may be lost."""
         self.progress[voter].probe()
 
     def fetched(self, voter: str, entries: Sequence[Entry]) -> None:
-        """Entries that are too old for memory were read from disk for ``voter``."""
+        """Send ``voter`` the entries that were read from disk for it."""
         progress = self.progress.get(voter)
         if progress is not None and progress.fetching:
             progress.fetching = False
             log, next_index = self.raft.log, progress.next_index
-            # Read before an earlier office was lost, they may have been overwritten;
-            # read before the log was compacted, nobody knows what they follow on.
+            # Since the read began, the entries may have been overwritten in another
+            # term, or their predecessor may have been compacted.
             own = all(log.term(entry.index) == entry.term for entry in entries)
             if own and entries and log.base_index < entries[0].index == next_index:
                 self._append(voter, progress, tuple(entries))
 
-    # --- time ----------------------------------------------------------------------
+    # --- Timers ---------------------------------------------------------------------
 
     def tick(self) -> None:
         raft = self.raft
@@ -131,7 +134,8 @@ class Leader:
         raft.digests.tick(heard, raft.ticks.election)
         votes = raft.name in raft.voters
         if not votes and raft.applied_index >= raft.rosters.latest.index:
-            self._ticks_removed += 1  # It has led until that was committed (4.2.2).
+            # A removed leader leads until its removal is committed (4.2.2).
+            self._ticks_removed += 1
         if (
             votes + len(heard) < majority(len(raft.voters))
             or self._ticks_removed > raft.ticks.election
@@ -155,27 +159,27 @@ class Leader:
                 self.hand_over(target)
 
     def put_off(self, sender: str, asked: PreVote) -> None:
-        """Who asks cannot hear this leader, or not yet: heartbeats will tell."""
+        """Ignore the pre-vote. Its sender will soon get a heartbeat."""
 
     def voted(self) -> None:
         raise AssertionError("a leader has its own vote")
 
     def loop_was_held(self) -> None:
-        """Acks may lie unread in a socket: do not count this replica's own silence."""
+        """Extend the followers' timeouts, since replies may be waiting unread."""
         for voter in self.raft.others:
             progress = self.progress[voter]
             grace = self.raft.ticks.election - 2 * self.raft.ticks.heartbeat
             progress.ticks_unheard = min(progress.ticks_unheard, max(0, grace))
 
     def leader_crashed(self, leader: str) -> None:
-        """Whoever led before: this replica leads."""
+        """Ignore the crash of a former leader."""
 
     def hears(self, name: str) -> bool:
-        """Whether another replica was heard within the election timeout."""
+        """Return whether a peer was heard from within the election timeout."""
         return self.progress[name].ticks_unheard < self.raft.ticks.election
 
     def _heard(self) -> frozenset[str]:
-        """The other voters that it hears, and that count."""
+        """Return the other voters that are active and count towards a quorum."""
         raft = self.raft
         return frozenset(
             voter
@@ -183,7 +187,7 @@ class Leader:
             if voter != raft.name and self.hears(voter) and voter not in raft.uncounted
         )
 
-    # --- what comes in -------------------------------------------------------------
+    # --- Incoming messages ----------------------------------------------------------
 
     def step(self, sender: str, message: PeerMessage) -> None:
         progress = self.progress[sender]
@@ -210,7 +214,7 @@ class Leader:
                 | Forgotten()
                 | Diverged()
             ):
-                pass  # From the election that this replica has won.
+                pass  # Left over from the election or from an earlier role.
             case AppendEntries() | Heartbeat() | InstallSnapshot():
                 raise AssertionError("a term has one leader")
             case PreVote() | RequestVote():
@@ -219,14 +223,14 @@ class Leader:
                 assert_never(message)
 
     def _commit(self) -> None:
-        """Commit what a majority has synced, by counting this term's alone (3.6.2)."""
+        """Commit the quorum's match index if its entry is of this term (3.6.2)."""
         raft = self.raft
         index = self._reached_by_majority(_MATCH_INDEX)
         if index > raft.commit_index and raft.log.term(index) == raft.term:
             raft.commit_through(index)
 
     def _reached_by_majority(self, value: Callable[[Progress], int]) -> int:
-        """What a majority of all voters has reached; who is not counted, nothing."""
+        """Return the highest value a quorum has reached. Uncounted voters have 0."""
         raft, progress = self.raft, self.progress
         return reached_by_majority(
             [0 if v in raft.uncounted else value(progress[v]) for v in raft.voters]
@@ -235,12 +239,12 @@ class Leader:
     def _rejected(
         self, voter: str, progress: Progress, reply: AppendEntriesReply
     ) -> None:
-        """Go back to where the follower's log may join on (3.5)."""
+        """Move the follower's next index back to where the logs may match (3.5)."""
         assert reply.rejected_index is not None
         if progress.lacks_what_it_had(reply.rejected_index):
             term = self.raft.log.term(reply.rejected_index)
             if term is None:
-                progress.probe()  # Compacted since it was sent: a snapshot follows.
+                progress.probe()  # The entry has been compacted, so a snapshot follows.
             else:
                 forgotten = Forgotten(self.raft.term, reply.rejected_index, term)
                 self.raft.send(voter, forgotten)
@@ -257,9 +261,10 @@ class Leader:
         self.raft.output.confirmed_reads += self.reads.confirmed(round_)
 
     def _compare_digests(self, sender: str, reply: HeartbeatReply) -> None:
-        """Send those in the minority to begin anew; this replica may be one of them.
+        """Tell replicas whose digest differs from the majority's to rebuild.
 
-        Only once an entry of this term is committed: what was before it is final (6.4).
+        This replica may be one of them. Nothing is compared until an entry of this term
+        is committed, which makes all earlier entries final (6.4).
         """
         raft, index = self.raft, reply.digest_index
         counts = sender in raft.voters and sender not in raft.uncounted
@@ -275,7 +280,7 @@ class Leader:
                 raft.send(voter, Diverged(raft.term, index, digest))
                 raft.digests.forget(voter)
 
-    # --- what goes out -------------------------------------------------------------
+    # --- Outgoing messages ----------------------------------------------------------
 
     def _heartbeat(self) -> None:
         raft = self.raft
@@ -298,7 +303,7 @@ class Leader:
             return
         if progress.next_index <= log.base_index and progress.may_send:
             if self.raft.digests.in_doubt:
-                return  # Whoever copies tables cannot say whose are right.
+                return  # Do not copy tables that may be the wrong ones.
             progress.needs_snapshot()
             self.raft.output.snapshots.append(voter)
         while progress.next_index <= last_index and progress.may_send:
@@ -313,8 +318,11 @@ class Leader:
             self._append(voter, progress, ())
 
     def _owes_commit(self, progress: Progress) -> bool:
-        """Whether to send an append without entries: to find the place to go on from,
-        or the newest commit index, where no entry has carried it for a tick."""
+        """Return whether to send an append without entries.
+
+        One is needed as a probe, or to announce a commit index that no entry has
+        carried for a tick.
+        """
         if progress.mode == "probing":
             return True
         commit_index = self.raft.commit_index
@@ -332,8 +340,8 @@ class Leader:
         previous_term = raft.log.term(previous_index)
         assert previous_term is not None, "what is sent follows on what is there"
         commit_index = self._index_to_tell()
-        # A leader's log only grows: as many entries from the same place are the same.
-        # One message for all followers is encoded once.
+        # A leader's log only grows, so the same range always has the same entries.
+        # Reuse the message, so that it is encoded only once for all followers.
         if (last.previous_index, last.commit_index, len(last.entries)) != (
             previous_index,
             commit_index,
@@ -352,11 +360,12 @@ class Leader:
         progress.commit_sent = max(progress.commit_sent, commit_index)
 
     def _index_to_tell(self) -> int:
-        """The commit index for an append. It moves in steps: a follower applies what it
-        hears of before it acknowledges, and many entries cost it little more than one.
+        """Return the commit index to put in an append.
 
-        A change of who counts is told at once: an acknowledgement of what follows its
-        commit has to mean that the follower knows of that.
+        It advances in steps, because a follower applies committed entries before it
+        acknowledges, and a batch costs little more than one entry. An admission or
+        configuration change is announced at once: acknowledging a later append must
+        imply that the follower knows the change is committed.
         """
         told, commit_index = self._told_index, self.raft.commit_index
         if (

@@ -1,4 +1,4 @@
-"""The replicated log, as much of it as decisions need: terms of all, newest entries."""
+"""The in-memory part of the Raft log: all terms, and the most recent entries."""
 
 from __future__ import annotations
 
@@ -9,23 +9,24 @@ from cartnet.base.limits import CACHE_BYTES_MAX, CACHE_ENTRIES_MAX
 from cartnet.replication.raft.messages import Entry
 
 ENTRY_BYTES: int = 64
-"""What an entry costs on the wire and in memory beside its command, roughly."""
+"""The approximate overhead of an entry on the wire and in memory."""
 
 
 def size(entries: Sequence[Entry]) -> int:
-    """The size of some entries in bytes, for windows and batches."""
+    """Return the approximate size of ``entries`` in bytes."""
     return ENTRY_BYTES * len(entries) + sum([len(each.command) for each in entries])
 
 
 class Log:
-    """Indexes count from 1. The terms of all entries behind :attr:`base_index` are
-    known, as runs of equal terms; the entries themselves only from
-    :attr:`cached_from` on, the older ones are on disk alone.
+    """The terms of all log entries, and a cache of the most recent entries.
 
-    :ivar base_index: entries through it are compacted away: the machine's tables
-        hold their effects, or a snapshot brought them (5.1).
+    Indexes start at 1. Terms are stored as runs of equal terms. Entries before
+    :attr:`cached_from` exist only on disk.
+
+    :ivar base_index: the last compacted index. The tables contain the effects of all
+        entries up to it (5.1).
     :ivar base_term: the term of the entry at ``base_index``.
-    :ivar cache_bytes: of the entries in memory.
+    :ivar cache_bytes: the size of the cached entries.
     """
 
     def __init__(
@@ -36,11 +37,12 @@ class Log:
         base_index: int = 0,
         base_term: int = 0,
     ) -> None:
-        """Take up what is on disk.
+        """Initialise the log from the state on disk.
 
         :param runs: ``(first index, term)`` of each run of equal terms, ascending.
-        :param last_index: the newest entry's index, ``base_index`` for an empty log.
-        :param tail: the newest entries, without a hole up to ``last_index``.
+        :param last_index: the last entry's index, or ``base_index`` if the log is
+            empty.
+        :param tail: the most recent entries, contiguous up to ``last_index``.
         """
         self.base_index = base_index
         self.base_term = base_term
@@ -65,8 +67,7 @@ class Log:
         return self._run_terms[-1] if self._run_terms else self.base_term
 
     def term(self, index: int) -> int | None:
-        """The term at ``index``, None where that is not known: after the last entry,
-        and before the base."""
+        """Return the term at ``index``, or None before the base or past the end."""
         assert index >= 0
         if index == self.base_index:
             return self.base_term
@@ -75,38 +76,38 @@ class Log:
         return self._run_terms[bisect_right(self._run_starts, index) - 1]
 
     def first_index_of_run(self, index: int) -> int:
-        """The first index of the run of equal terms that ``index`` stands in."""
+        """Return the first index that has the same term as ``index``."""
         assert self.base_index < index <= self.last_index
         return self._run_starts[bisect_right(self._run_starts, index) - 1]
 
     def last_index_of_term(self, term: int) -> int | None:
-        """The last index with ``term``, None where no entry has it."""
+        """Return the last index with ``term``, or None if there is none."""
         after = bisect_right(self._run_terms, term)
         if after == 0 or self._run_terms[after - 1] != term:
             return self.base_index if 0 < term == self.base_term else None
         return self._run_end(after - 1)
 
     def _run_end(self, run: int) -> int:
-        """The last index of a run, counted from the oldest."""
+        """Return the last index of the run at position ``run``."""
         if run + 1 == len(self._run_starts):
             return self.last_index
         return self._run_starts[run + 1] - 1
 
     def is_up_to_date(self, last_index: int, last_term: int) -> bool:
-        """Whether a log that ends there is as up to date as this one (3.6.1)."""
+        """Return whether the given log is at least as up to date as ours (3.6.1)."""
         return (last_term, last_index) >= (self.last_term, self.last_index)
 
     def holds(self, index: int, term: int) -> bool:
-        """Whether the entry of ``term`` at ``index`` is here, or compacted away.
+        """Return whether the log has, or may have compacted, this entry.
 
-        Of a compacted one no more is known than that terms never fall.
+        For a compacted index, only the rule that terms never decrease can be checked.
         """
         if index < self.base_index:
             return term <= self.base_term
         return self.term(index) == term
 
     def lacks(self, index: int, term: int) -> bool:
-        """Whether the entry of ``term`` at ``index`` is neither here nor compacted."""
+        """Return whether this entry is neither in the log nor compacted."""
         return index > self.base_index and self.term(index) != term
 
     def append(self, *entries: Entry) -> None:
@@ -122,7 +123,7 @@ class Log:
         self.cache_bytes += size(entries)
 
     def truncate_after(self, index: int) -> None:
-        """Drop the entries after ``index``, which a leader has contradicted (3.5)."""
+        """Drop the entries after ``index``, which conflict with the leader's (3.5)."""
         assert self.base_index <= index <= self.last_index
         keep = max(0, index - self.cached_from + 1)
         self.cache_bytes -= size(self._cache[keep:])
@@ -135,9 +136,9 @@ class Log:
     def slice(
         self, first: int, entries_max: int, bytes_max: int
     ) -> tuple[Entry, ...] | None:
-        """The entries from ``first`` on, at least one where there is one.
+        """Return entries from ``first`` on, within the limits but at least one if any.
 
-        None where ``first`` is older than what is in memory.
+        Return None if ``first`` is no longer cached.
         """
         assert first > self.base_index
         start = first - self.cached_from
@@ -156,7 +157,7 @@ class Log:
         return tuple(taken)
 
     def compact(self, through: int) -> None:
-        """Let the entries up to ``through`` go: the tables hold their effects."""
+        """Discard the entries up to ``through``, whose effects are in the tables."""
         assert self.base_index <= through <= self.last_index
         term = self.term(through)
         assert term is not None
@@ -164,7 +165,7 @@ class Log:
         if gone > 0:
             self.cache_bytes -= size(self._cache[:gone])
             del self._cache[:gone]
-        # Runs that end at or before ``through`` go; the one it cuts begins behind it.
+        # Drop the runs that end by ``through``, and shorten the one that spans it.
         while self._run_starts and self._run_end(0) <= through:
             del self._run_starts[0], self._run_terms[0]
         if self._run_starts:
@@ -172,7 +173,7 @@ class Log:
         self.base_index, self.base_term = through, term
 
     def replace(self, base_index: int, base_term: int) -> None:
-        """Begin anew behind a snapshot, which holds all effects through its index."""
+        """Empty the log, so that it continues after a snapshot."""
         self._cache.clear()
         self.cache_bytes = 0
         self._run_starts.clear()
@@ -181,9 +182,9 @@ class Log:
         self.base_term = base_term
 
     def forget(self, through: int) -> None:
-        """Let go of entries up to ``through``, oldest first, beyond the cache's bounds.
+        """Evict old entries, up to ``through``, if the cache is over its limits.
 
-        In large steps, since each moves the rest.
+        Up to half the cache goes at once, because each eviction shifts the rest.
         """
         entries = len(self._cache)
         if entries <= CACHE_ENTRIES_MAX and self.cache_bytes <= CACHE_BYTES_MAX:

@@ -1,6 +1,6 @@
-"""What replicas of one group say to each other, and what they keep.
+"""The messages between the replicas of a group, and the records in their logs.
 
-Names are those of the Raft dissertation (Ongaro, 2014); sections are its own.
+Names and section numbers follow the Raft dissertation (Ongaro, 2014).
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from cartnet.base import versions
 
 
 class Life(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One start of a replica on one file, from which it goes on until it ends.
+    """One run of a replica on one database, from start to stop.
 
-    :ivar file: the file's random id.
-    :ivar starts: how often a replica has started on it, this time included.
-    :ivar incarnation: random, drawn at this start.
+    :ivar file: the database's random storage id.
+    :ivar starts: the number of starts on this database, including this one.
+    :ivar incarnation: a random id chosen at this start.
     """
 
     file: str
@@ -23,10 +23,10 @@ class Life(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     incarnation: str
 
     def precedes(self, other: Life) -> bool:
-        """Whether this is of an older copy of the file that ``other`` is of.
+        """Return whether this run uses an older copy of ``other``'s database.
 
-        A start is on the disk before anybody hears of it, so a file on which the
-        start that comes next has been made before is not what it was then.
+        A start is synced to disk before peers learn of it. A lower or repeated start
+        count therefore means that the file was rolled back.
         """
         return self.file == other.file and (
             self.starts < other.starts
@@ -43,10 +43,10 @@ class Entry(
 ):
     """One entry of the replicated log.
 
-    :ivar index: its position, from 1.
-    :ivar term: the term in which a leader made it.
-    :ivar command: JSON as the state machine takes it; ``null`` is a leader's first
-        entry of its term, which no machine sees (3.6.2, 6.4).
+    :ivar index: its position, starting at 1.
+    :ivar term: the term in which a leader created it.
+    :ivar command: the JSON command. ``null`` is a no-op, such as a leader's first entry
+        in its term, and is not passed to the state machine (3.6.2, 6.4).
     """
 
     index: int
@@ -55,11 +55,13 @@ class Entry(
 
 
 class Admission(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A replica's new file counts.
+    """A log command that admits a replica's new database to the group.
 
-    The file of a replica was lost or replaced, and with it what that file had
-    acknowledged and voted. Committed by a majority without the replica, the entry
-    makes its new file one of the group's.
+    A replica that loses its database also loses its votes and acknowledgements. It
+    counts again only after a majority of the other replicas commits this entry.
+
+    :ivar admit: the replica's name.
+    :ivar file: the new database's storage id.
     """
 
     admit: str
@@ -67,23 +69,22 @@ class Admission(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Upgrade(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """From this entry on the group speaks a later version
-    (:mod:`cartnet.base.versions`).
+    """A log command that migrates the group to a newer format version.
 
-    Its leader proposes it once every member has said that it can follow. Two leaders
-    may have proposed the same one: the second changes nothing.
+    The leader proposes it once every member supports that version
+    (:mod:`cartnet.base.versions`). A duplicate from another leader has no effect.
     """
 
     upgrade: int
 
 
 class Roster(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The group's members, in force as soon as the entry is in a log (4.1).
+    """The group's members. It takes effect as soon as it is in a log (4.1).
 
-    :ivar members: addresses by name, of voters and learners; empty where not known.
-    :ivar learners: those that get the log, and make no majority yet.
-    :ivar places: how many names were ever given; none is given twice.
-    :ivar index: of this entry; 0 for the founders, whom no entry names.
+    :ivar members: the address of each voter and learner, by name; empty if unknown.
+    :ivar learners: the members that receive the log but do not vote.
+    :ivar places: the number of replica names ever assigned. Names are never reused.
+    :ivar index: the index of this entry; 0 for the bootstrap members, which have none.
     """
 
     members: dict[str, str]
@@ -93,14 +94,14 @@ class Roster(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """The most preferred first: by their addresses, and last who has none (L2)."""
+        """The voters in order of preference: by address, unknown ones last (L2)."""
         at = self.members
         voters = (name for name in at if name not in self.learners)
         return tuple(sorted(voters, key=lambda name: (not at[name], at[name])))
 
 
 GroupCommand = Admission | Upgrade | Roster
-"""What concerns the group itself; a machine's command is a JSON array."""
+"""A command for the group itself, as a JSON object. Other commands are JSON arrays."""
 
 _decode_admission = msgspec.json.Decoder(Admission).decode
 _decode_roster = msgspec.json.Decoder(Roster).decode
@@ -108,7 +109,7 @@ _decode_upgrade = msgspec.json.Decoder(Upgrade).decode
 
 
 def group_command(command: bytes) -> GroupCommand | None:
-    """Return the command of an entry that concerns the group itself, else None."""
+    """Decode a :data:`GroupCommand`, or return None for any other command."""
     if not command.startswith(b"{"):
         return None
     if command.startswith(b'{"upgrade"'):
@@ -119,7 +120,7 @@ def group_command(command: bytes) -> GroupCommand | None:
 
 
 class HardState(msgspec.Struct, frozen=True):
-    """What must be on disk before anything that depends on it is said (3.8)."""
+    """The term and vote, which are synced before messages rely on them (3.8)."""
 
     term: int = 0
     vote: str | None = None
@@ -132,13 +133,13 @@ class Message(
     tag_field="type",
     omit_defaults=True,
 ):
-    """The base of every message; whom it is from is the connection's affair."""
+    """The base class of peer messages. The connection identifies the sender."""
 
     term: int
 
 
 class PreVote(Message, frozen=True, forbid_unknown_fields=True, tag="pre_vote"):
-    """Would you vote for me in ``term``? Asked before the term is raised (9.6)."""
+    """Asks whether the receiver would grant its vote in ``term`` (9.6)."""
 
     last_index: int
     last_term: int
@@ -147,13 +148,17 @@ class PreVote(Message, frozen=True, forbid_unknown_fields=True, tag="pre_vote"):
 class PreVoteReply(
     Message, frozen=True, forbid_unknown_fields=True, tag="pre_vote_reply"
 ):
-    """``term`` is the asked-for one where granted, else the voter's own."""
+    """Its ``term`` is the requested one if granted, and otherwise the voter's own."""
 
     granted: bool
 
 
 class RequestVote(Message, frozen=True, forbid_unknown_fields=True, tag="request_vote"):
-    """``handed_over``: the leader asked for it, so leases let it pass (4.2.3)."""
+    """Requests a vote (3.4).
+
+    :ivar handed_over: whether this is a leadership transfer, which overrides the
+        voter's lease (4.2.3).
+    """
 
     last_index: int
     last_term: int
@@ -169,8 +174,11 @@ class RequestVoteReply(
 class AppendEntries(
     Message, frozen=True, forbid_unknown_fields=True, tag="append_entries"
 ):
-    """``has_rosters``: the leader's log has one behind ``previous_index``. Only then a
-    follower looks into the entries that it takes."""
+    """Replicates entries to a follower (3.5).
+
+    :ivar has_rosters: whether the leader's log has a cluster configuration after
+        ``previous_index``. The follower scans the entries for one only if this is set.
+    """
 
     previous_index: int
     previous_term: int
@@ -182,11 +190,13 @@ class AppendEntries(
 class AppendEntriesReply(
     Message, frozen=True, forbid_unknown_fields=True, tag="append_entries_reply"
 ):
-    """``match_index`` is synced to the follower's disk and equal to the leader's log.
+    """Acknowledges or rejects an :class:`AppendEntries` (3.5).
 
-    Where the entries did not join on, ``rejected_index`` is their previous index, and
-    the leader goes on at or before the end of the conflicting term (3.5):
-    ``conflict_index`` is the first index to try, ``conflict_term`` the term there.
+    :ivar match_index: the index up to which the follower's synced log matches the
+        leader's.
+    :ivar rejected_index: the ``previous_index`` of a rejected append, or None.
+    :ivar conflict_index: after a rejection, the next index for the leader to try.
+    :ivar conflict_term: the follower's term at the rejected index, or 0 if it has none.
     """
 
     match_index: int = 0
@@ -196,9 +206,9 @@ class AppendEntriesReply(
 
 
 class Dispute(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """After ``index`` tables differ, and no majority's are known to be equal (S4).
+    """The digests at ``index`` differ, and none is known to have a majority (S4).
 
-    :ivar digests: of the tables there, by voter, as far as they are known.
+    :ivar digests: the known digests, by voter.
     """
 
     index: int
@@ -206,11 +216,12 @@ class Dispute(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Heartbeat(Message, frozen=True, forbid_unknown_fields=True, tag="heartbeat"):
-    """``round`` numbers the leader's heartbeats, so that reads can count acks (6.4).
+    """Maintains leadership and confirms reads (6.4).
 
-    :ivar dispute: for which the group serves nobody, None where there is none.
-    :ivar clock_ms: what the leader takes the time to be, in Unix milliseconds; the
-        replica puts it in, and 0 says nothing.
+    :ivar round: a sequence number, which replies echo so that reads can count them.
+    :ivar dispute: the dispute that stops the group from serving, or None.
+    :ivar clock_ms: the leader's estimate of Unix time in milliseconds, or 0 if unset.
+        The replica fills it in.
     """
 
     commit_index: int
@@ -222,13 +233,13 @@ class Heartbeat(Message, frozen=True, forbid_unknown_fields=True, tag="heartbeat
 class HeartbeatReply(
     Message, frozen=True, forbid_unknown_fields=True, tag="heartbeat_reply"
 ):
-    """``hears`` are the voters heard from lately, the sender's own name left out.
+    """Acknowledges a :class:`Heartbeat`.
 
-    A sender whose tables are unchecked names none, so that it is handed no office.
-
-    :ivar digest_index: the newest index whose digest was recorded, 0 for none.
-    :ivar digest: of the machine's tables there.
-    :ivar clock_ms: what the sender's own clock says, likewise.
+    :ivar hears: the peers that the sender is connected to. It is empty while the
+        sender's tables are unverified, so that it is not chosen as the next leader.
+    :ivar digest_index: the latest index with a recorded digest, or 0.
+    :ivar digest: the digest of the sender's tables at that index.
+    :ivar clock_ms: the sender's clock in Unix milliseconds, or 0 if unset.
     """
 
     round: int
@@ -239,14 +250,14 @@ class HeartbeatReply(
 
 
 class TimeoutNow(Message, frozen=True, forbid_unknown_fields=True, tag="timeout_now"):
-    """Campaign at once: the leader hands its office over (3.10)."""
+    """Tells the target of a leadership transfer to start an election at once (3.10)."""
 
 
 class Forgotten(Message, frozen=True, forbid_unknown_fields=True, tag="forgotten"):
-    """You have acknowledged the entry of ``entry_term`` at ``index``, and lack it now.
+    """Tells a follower that it lacks an entry that it once acknowledged.
 
-    A file that was replaced by an old copy has forgotten votes as well, perhaps: its
-    replica begins anew, as one whose file was lost.
+    Its database must be an old copy, and may have lost votes too. The follower rebuilds
+    it, as if it had been lost.
     """
 
     index: int
@@ -254,7 +265,7 @@ class Forgotten(Message, frozen=True, forbid_unknown_fields=True, tag="forgotten
 
 
 class Diverged(Message, frozen=True, forbid_unknown_fields=True, tag="diverged"):
-    """A majority has ``digest`` after ``index``: begin anew if yours differs (S4)."""
+    """Reports the majority's digest. A receiver with another digest rebuilds (S4)."""
 
     index: int
     digest: str
@@ -263,15 +274,17 @@ class Diverged(Message, frozen=True, forbid_unknown_fields=True, tag="diverged")
 class InstallSnapshot(
     Message, frozen=True, forbid_unknown_fields=True, tag="install_snapshot"
 ):
-    """A part of the machine's tables as they are after ``last_index`` (5.2).
+    """One part of a snapshot of the tables at ``last_index`` (5.2).
 
-    :ivar part: counted from 0; the next leaves when this one is kept.
+    :ivar part: the part's number, from 0. Each is sent after the previous one is
+        stored.
     :ivar rows: ``[[table, [row, ...]], ...]``.
-    :ivar done: no part follows.
-    :ivar founders: the file ids that count, by replica name.
-    :ivar digest: of the tables, once they are whole.
-    :ivar version: that the tables have.
-    :ivar roster: the last one through ``last_index``, None where the log had none.
+    :ivar done: whether this is the last part.
+    :ivar founders: the admitted storage ids, by replica name.
+    :ivar digest: the digest of the complete tables.
+    :ivar version: the tables' format version.
+    :ivar roster: the cluster configuration at ``last_index``, or None if none was
+        logged.
     """
 
     last_index: int
@@ -288,7 +301,7 @@ class InstallSnapshot(
 class InstallSnapshotReply(
     Message, frozen=True, forbid_unknown_fields=True, tag="install_snapshot_reply"
 ):
-    """``next_part`` of the snapshot at ``last_index`` is awaited."""
+    """Requests ``next_part`` of the snapshot at ``last_index``."""
 
     last_index: int
     next_part: int

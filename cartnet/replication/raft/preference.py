@@ -1,9 +1,11 @@
-"""The lexically smallest address leads, when it can: policy, never safety.
+"""Makes the replica with the lexically smallest address the preferred leader.
 
-A replica's rank lengthens its election delay, and a leader hands its office over to a
-voter of a smaller rank. Neither touches who may vote for whom.
+A higher rank lengthens a replica's election timeout, and a leader transfers leadership
+to a voter of lower rank. This is only a policy: it does not change the voting rules, so
+it cannot affect safety.
 
-A replica whose tables are unchecked since its start ranks behind all checked ones.
+A replica whose tables have not been verified since its start ranks after all verified
+ones.
 """
 
 from __future__ import annotations
@@ -16,10 +18,11 @@ from cartnet.replication.raft.timing import Ticks
 
 
 class Preference:
-    """One replica's place in the order, and the delays that follow from it.
+    """One replica's rank, and the delays that depend on it.
 
-    :ivar order: the voters, most preferred first; who is none ranks behind them.
-    :ivar checked: whether its tables have been found right since its start.
+    :ivar order: the voters, most preferred first. A non-voter ranks last.
+    :ivar is_verified: whether a scrub has verified this replica's tables since its
+        start.
     """
 
     def __init__(
@@ -32,9 +35,7 @@ class Preference:
         lexical: bool = True,
         checked: bool = True,
     ) -> None:
-        """
-        :param lexical: False where whoever leads may go on leading.
-        """
+        """:param lexical: if false, any verified leader keeps its leadership."""
         self._name = name
         self.order = order
         self._ticks = ticks
@@ -43,9 +44,9 @@ class Preference:
         self.checked = checked
 
     def rank(self, without: str | None = None) -> int:
-        """How many voters may go before this one, ``without`` left out.
+        """Return the number of voters, except ``without``, that rank before this one.
 
-        It also spreads the elections of those whom nobody prefers.
+        Ranks stagger elections even when no leader is preferred.
         """
         order = [voter for voter in self.order if voter != without]
         before = [*order, self._name].index(self._name)
@@ -53,27 +54,27 @@ class Preference:
 
     @property
     def preferred(self) -> tuple[str, ...]:
-        """The voters that this one hands its office over to, if they are checked."""
+        """The voters to which this replica would transfer its leadership."""
         if not self.checked:
             return tuple(voter for voter in self.order if voter != self._name)
         return self.order[: self.rank()] if self._lexical else ()
 
     def election_ticks(self) -> int:
-        """How long to go without a leader: the jitter is shorter than a rank's step."""
+        """Return an election timeout. Its jitter is smaller than the step per rank."""
         ticks = self._ticks
         return ticks.election + self.rank() * ticks.rank + self._jitter()
 
     def start_ticks(self) -> int:
-        """How long to wait at start, for a leader to be heard or peers to connect."""
+        """Return the first election timeout, which allows peers time to connect."""
         ticks = self._ticks
         return ticks.heartbeat + self.rank() * ticks.rank + self._jitter()
 
     def crash_ticks(self, without: str) -> int:
-        """How long to wait after the leader ``without`` has crashed."""
+        """Return the delay before campaigning after the leader ``without`` crashed."""
         return self.rank(without) * self._ticks.crash_rank
 
     def pre_vote_ticks(self) -> int:
-        """How long to wait for pre-votes before asking again."""
+        """Return the time to wait for pre-votes before asking again."""
         return self._ticks.pre_vote + self.rank()
 
     def _jitter(self) -> int:
@@ -81,12 +82,12 @@ class Preference:
 
 
 class HandOver:
-    """A leader's part: watch the more preferred voters, and choose one to lead.
+    """Decides when a leader should transfer leadership to a preferred voter.
 
-    A voter has caught up when, for ``ticks.caught_up``, each heartbeat found it at the
-    commit index of two heartbeats earlier. It must also hear every voter that the
-    leader hears, else its election would cut somebody off. One that is unchecked says
-    that it hears nobody.
+    The voter must have kept up for ``ticks.caught_up``: at each heartbeat, it had the
+    commit index of two heartbeats earlier. It must also be connected to every voter
+    that the leader hears from, so that no voter is cut off. An unverified voter reports
+    no connections, and so is never chosen.
     """
 
     def __init__(self, preference: Preference, ticks: Ticks) -> None:
@@ -96,7 +97,7 @@ class HandOver:
         self._commits: deque[int] = deque(maxlen=3)
 
     def heartbeat(self, commit_index: int, progress: dict[str, Progress]) -> None:
-        """A heartbeat leaves now: see who has kept up since the last."""
+        """Update how long each preferred voter has kept up."""
         self._commits.append(commit_index)
         for voter in self._preference.preferred:
             if (
@@ -110,7 +111,7 @@ class HandOver:
     def target(
         self, name: str, heard: frozenset[str], progress: dict[str, Progress]
     ) -> str | None:
-        """The most preferred voter that should lead now, None where there is none."""
+        """Return the most preferred voter that is ready to lead, or None."""
         for voter in self._preference.preferred:
             hears_all = heard - {voter} <= progress[voter].hears | {voter}
             if (
@@ -124,7 +125,7 @@ class HandOver:
 
 
 class HandOverPause:
-    """Time between a replica's hand-overs: doubled by each that follows soon (L2)."""
+    """The pause between leadership transfers, doubled if they recur quickly (L2)."""
 
     def __init__(self, ticks: Ticks) -> None:
         self._min = ticks.hand_over_pause_min

@@ -1,4 +1,4 @@
-"""What a leader knows of one follower, and how much it may have under way to it."""
+"""The leader's replication state and flow control for one follower."""
 
 from __future__ import annotations
 
@@ -15,25 +15,30 @@ from cartnet.replication.raft.log import size
 from cartnet.replication.raft.messages import Entry
 
 SNAPSHOT_PATIENCE: Final = 20
-"""Election timeouts that a part of a snapshot, or its installation, may take."""
+"""The time, in election timeouts, allowed for sending or installing a snapshot part."""
 
 
 Mode = Literal["probing", "streaming", "snapshot"]
-"""Probing looks for where the logs part, one append at a time. Once they have joined,
-appends stream without waiting for acks (10.2.1). Who needs what is compacted away gets
-a snapshot of the machine's tables instead (5.2)."""
+"""The replication mode, like etcd's ``StateProbe``, ``StateReplicate`` and
+``StateSnapshot``.
+
+Probing sends one append at a time to find where the logs match. Streaming pipelines
+appends without waiting for acknowledgements (10.2.1). Snapshot mode is for a follower
+that needs compacted entries (5.2).
+"""
 
 
 class Progress:
-    """One follower, as the leader sees it.
+    """A follower's progress, as seen by the leader.
 
-    :ivar match_index: the highest index known to be synced and equal there.
+    :ivar match_index: the highest index known to match and to be synced on the
+        follower.
     :ivar next_index: the next index to send.
-    :ivar ticks_unheard: since anything came from it.
-    :ivar commit_sent: the highest commit index it was told.
-    :ivar acked_round: the highest heartbeat round it has answered.
-    :ivar hears: the voters that it says it is connected to.
-    :ivar fetching: whether entries for it are being read from disk.
+    :ivar ticks_silent: the ticks since the follower's last message.
+    :ivar commit_sent: the highest commit index sent to the follower.
+    :ivar acked_round: the highest heartbeat round that the follower has acknowledged.
+    :ivar reachable_peers: the peers that the follower reports being connected to.
+    :ivar fetching: whether entries are being read from disk for the follower.
     """
 
     def __init__(self, next_index: int) -> None:
@@ -57,7 +62,7 @@ class Progress:
 
     @property
     def may_send(self) -> bool:
-        """Whether another append with entries may leave now."""
+        """Whether flow control allows another append now."""
         if self.fetching or self.mode == "snapshot":
             return False
         if self.mode == "probing":
@@ -69,7 +74,7 @@ class Progress:
         )
 
     def sent(self, entries: Sequence[Entry]) -> None:
-        """An append with ``entries`` has left."""
+        """Record that an append with ``entries`` was sent."""
         if self.mode == "probing":
             self._probe_sent = True
             self._ticks_unacked = 0
@@ -85,7 +90,7 @@ class Progress:
         self.next_index = entries[-1].index + 1
 
     def matched(self, match_index: int) -> bool:
-        """An append was acknowledged; say whether that was news."""
+        """Record an acknowledgement, and return whether the match index advanced."""
         while self._window and self._window[0][0] <= match_index:
             _, entries, size_bytes = self._window.popleft()
             self._window_entries -= entries
@@ -103,25 +108,24 @@ class Progress:
         return news
 
     def needs_snapshot(self) -> None:
-        """Send nothing until a snapshot has been installed, or has got stuck."""
+        """Pause appends until a snapshot is installed or times out."""
         self.probe()
         self.mode = "snapshot"
         self._ticks_unacked = 0
 
     def snapshot_goes_on(self) -> None:
-        """A part of the snapshot has been kept."""
+        """Reset the snapshot timeout, because the follower has stored a part."""
         self._ticks_unacked = 0
 
     def lacks_what_it_had(self, rejected_index: int) -> bool:
-        """Whether a probe at what it has acknowledged was rejected all the same."""
+        """Return whether the follower rejected an index that it had acknowledged."""
         return (
             self.mode == "probing"
             and 0 < rejected_index == self.match_index == self.next_index - 1
         )
 
     def rejected(self, rejected_index: int, next_index: int) -> None:
-        """An append did not join on at ``rejected_index``: probe at ``next_index``,
-        unless that answers a message from before what is known by now."""
+        """Probe at ``next_index`` after a rejection, unless the rejection is stale."""
         if rejected_index <= self.match_index or self.mode == "snapshot":
             return
         if self.mode == "probing" and rejected_index != self.next_index - 1:
@@ -129,10 +133,10 @@ class Progress:
         self.probe(min(next_index, rejected_index))
 
     def probe(self, next_index: int | None = None) -> None:
-        """Forget what is under way; look for the place to go on from.
+        """Forget the appends in flight, and start probing at ``next_index``.
 
-        Without a ``next_index`` it is behind the last ack, or, as long as there was
-        none, where it was looked for before: a new leader's log need not go out again.
+        By default a probe in progress keeps its position, so that a new leader does not
+        resend its whole log. Otherwise probing starts after the match index.
         """
         if next_index is None and self.mode == "probing":
             next_index = self.next_index
@@ -144,7 +148,7 @@ class Progress:
         self._window_entries = self._window_bytes = 0
 
     def tick(self, ticks_unacked_max: int) -> None:
-        """Let time pass; what stays unacknowledged for too long is taken as lost."""
+        """Advance the timers, and probe again if an acknowledgement is overdue."""
         self.ticks_unheard += 1
         patience = 1
         if self.mode == "snapshot":

@@ -1,4 +1,4 @@
-"""Majorities."""
+"""Majority arithmetic."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from collections.abc import Iterable
 
 
 def majority(voters: int) -> int:
-    """The smallest number of voters that overlaps with every other such number."""
+    """Return the size of a quorum among this many voters."""
     assert voters > 0
     return voters // 2 + 1
 
 
 def reached_by_majority(values: Iterable[int]) -> int:
-    """The greatest value that a majority of the voters has reached, one value each."""
+    """Given one value per voter, return the highest that a majority has reached."""
     descending = sorted(values, reverse=True)
     return descending[majority(len(descending)) - 1]

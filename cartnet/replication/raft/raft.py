@@ -1,17 +1,18 @@
-"""Raft's centre: the term rule, the roles, and what the outside has to do.
+"""The Raft state machine of one replica, with an interface like etcd's.
 
-The outside calls :meth:`Raft.tick`, :meth:`Raft.step`, :meth:`Raft.propose` and
-:meth:`Raft.read`, and after each batch of those
+The driver calls :meth:`Raft.tick`, :meth:`Raft.step`, :meth:`Raft.propose` and
+:meth:`Raft.read`. After each batch of those calls, it does the following:
 
-1. calls :meth:`Raft.flush` and does what :meth:`Raft.take_output` says, at once:
-   nothing in it promises what a crash could take back;
-2. applies through :attr:`Raft.applicable_index`, as far as it can at once, and says so
-   by :meth:`Raft.applied`;
-3. unless a Ready is under way, takes :meth:`Raft.ready`, writes its hard state and
-   entries, applies what is left, all in one transaction, then sends its messages, then
-   calls :meth:`Raft.advance`, and looks for the next.
+1. It calls :meth:`Raft.flush` and handles :meth:`Raft.take_output` at once. Nothing in
+   the output depends on unsynced state.
+2. It applies as many entries as it can without I/O, up to
+   :attr:`Raft.applicable_index`, and calls :meth:`Raft.mark_applied`.
+3. Unless a Ready is pending, it calls :meth:`Raft.ready`. In one transaction it writes
+   the hard state and entries, and applies the remaining committed entries. Then it
+   sends the Ready's messages, calls :meth:`Raft.advance`, and repeats.
 
-What arrives during the transaction fills the next Ready: that is the group commit.
+Everything that arrives during the transaction goes into the next Ready, which gives
+group commit.
 """
 
 from __future__ import annotations
@@ -54,14 +55,15 @@ from cartnet.replication.raft.voting import consider_pre_vote, consider_vote, ig
 Addressed = tuple[str, PeerMessage]
 
 NOBODY = "-"
-"""A vote that nobody gets."""
+"""A placeholder vote, which keeps the replica from voting in the current term."""
 
 NO_OP = msgspec.Raw(b"null")
-"""A leader's first entry: it commits what earlier terms left (3.6.2)."""
+"""A leader's first entry. Committing it commits the entries of earlier terms (3.6.2).
+"""
 
 
 class Role(Protocol):
-    """What follower, pre-candidate, candidate and leader have in common."""
+    """The interface of the follower, pre-candidate, candidate and leader roles."""
 
     leader: str | None
 
@@ -82,14 +84,14 @@ class Role(Protocol):
 
 
 class Output(msgspec.Struct):
-    """What has come together for the outside, besides a Ready.
+    """Work for the driver that does not have to wait for the disk.
 
-    :ivar messages: to be sent now.
-    :ivar confirmed_reads: reads whose replica still led.
-    :ivar fetches: ``(voter, first index)`` of entries to be read from disk.
-    :ivar snapshots: voters that are to be sent the machine's tables.
-    :ivar snapshot_replies: what they answered.
-    :ivar snapshot_parts: parts of a snapshot that the leader sent.
+    :ivar messages: the messages to send now.
+    :ivar confirmed_reads: the reads for which a quorum has confirmed leadership.
+    :ivar fetches: ``(voter, first index)`` of entries to read from disk.
+    :ivar snapshots: the peers that need a snapshot.
+    :ivar snapshot_replies: the peers' replies to snapshot parts.
+    :ivar snapshot_parts: the snapshot parts received from the leader.
     """
 
     messages: list[Addressed] = []
@@ -101,12 +103,12 @@ class Output(msgspec.Struct):
 
 
 class Ready(msgspec.Struct, frozen=True):
-    """What is to be done in one transaction, and said after it.
+    """The state to write in one transaction, and the messages to send afterwards.
 
-    :ivar hard_state: to be written, None where it is as it was.
-    :ivar entries: to be written, in place of any from the first one's index on.
-    :ivar commit_index: entries through it may be applied.
-    :ivar messages: to be sent once the transaction is synced.
+    :ivar hard_state: the new hard state, or None if it is unchanged.
+    :ivar entries: the entries to write, replacing any from the first one's index on.
+    :ivar commit_index: the index up to which entries may be applied.
+    :ivar messages: the messages to send once the transaction is synced.
     """
 
     hard_state: HardState | None
@@ -116,36 +118,41 @@ class Ready(msgspec.Struct, frozen=True):
 
     @property
     def must_sync(self) -> bool:
-        """Whether its messages promise what it writes; applying alone promises
-        nothing, the log has it."""
+        """Whether the transaction must be synced before the messages are sent.
+
+        Only applying entries needs no sync, because they can be replayed from the log.
+        """
         return self.hard_state is not None or bool(self.entries)
 
 
 class Raft:
-    """One replica of one group.
+    """The Raft state of one replica.
 
-    :ivar name: this replica's.
-    :ivar rosters: who the members are; without any, the ``voters`` that it is given.
-    :ivar voters: those of the latest roster, the most preferred first.
-    :ivar others: all that it speaks with, voters or not: a leader sends them its log.
-    :ivar regrouped: the latest or the applied roster may be another; the outside
-        takes note before the next Ready, and resets it.
-    :ivar admitted: whether it may vote, campaign and be counted; one with an empty
-        file may have forgotten a vote.
-    :ivar uncounted: the other voters of which the same is known: they are sent
-        entries, but what they say makes no majority.
-    :ivar connected: the other voters that messages reach.
-    :ivar installing: a snapshot is taking the place of tables and log.
-    :ivar commit_index: entries through it are committed.
-    :ivar applied_index: entries through it are applied.
-    :ivar written_index: entries through it have been in a Ready, and
-    :ivar synced_index: those through this one are on this replica's disk.
-    :ivar output: what the outside is to do next; it takes that.
-    :ivar has_forgotten: the file lacks what it has acknowledged: it is an old copy.
-    :ivar contradicted_at: the first committed entry that a leader has another one for,
-        None without any: the files of a majority are older copies.
-    :ivar digests: of the machine's tables, here and at the other voters.
-    :ivar has_diverged: a majority's tables are others than this replica's.
+    :ivar name: this replica's name.
+    :ivar configurations: the cluster configurations; by default just the given
+        ``voters``.
+    :ivar voters: the voters of the latest configuration, most preferred first.
+    :ivar others: all known peers, including non-voters. A leader replicates to them
+        all.
+    :ivar configuration_changed: set when the latest or the applied configuration may
+        have changed. The driver handles and clears it before the next Ready.
+    :ivar admitted: whether this replica may vote, campaign and count towards a quorum.
+        A replica with a new database may not, because it may have lost a vote.
+    :ivar uncounted: the other voters that are not admitted. They receive entries, but
+        do not count towards a quorum.
+    :ivar connected: the peers with an open connection.
+    :ivar installing: whether a snapshot is replacing the tables and the log.
+    :ivar commit_index: the last committed index.
+    :ivar applied_index: the last applied index.
+    :ivar written_index: the last index that has been handed out in a Ready.
+    :ivar synced_index: the last index that is on this replica's disk.
+    :ivar output: pending work for the driver; see :meth:`take_output`.
+    :ivar has_lost_entries: whether acknowledged entries are missing, which means that
+        the database is an old copy.
+    :ivar contradicted_at: the first committed index at which a leader sent a different
+        entry, or None. This means that a majority was restored from old copies.
+    :ivar digests: the table digests of this replica and the other voters.
+    :ivar has_diverged: whether this replica's tables differ from the majority's.
     """
 
     def __init__(
@@ -199,10 +206,10 @@ class Raft:
         self._when_synced: list[Addressed] = []
         self.know(*self.rosters.latest.members)
 
-    # --- what the outside tells -----------------------------------------------------
+    # --- Inputs from the driver -----------------------------------------------------
 
     def tick(self) -> None:
-        """Let one tick pass."""
+        """Advance the logical clock by one tick."""
         self.hand_over_pause.tick()
         self._ticks_writing = self._ticks_writing + 1 if self.is_writing else 0
         # Time spent waiting for the disk does not count towards an election's timeout.
@@ -210,21 +217,21 @@ class Raft:
             self.role.tick()
 
     def loop_was_held(self) -> None:
-        """Ticks are late, and messages may be waiting that belong before them."""
+        """Allow for an event loop stall, after which messages may be waiting unread."""
         self.role.loop_was_held()
 
     def admit(self, term: int = 0) -> None:
-        """From now on this replica votes, campaigns and counts.
+        """Allow this replica to vote, campaign and count towards a quorum.
 
-        :param term: that of the entry which admitted its file: what the former file
-            voted in it is not known, so there is no vote left for it.
+        :param term: the term of the admission entry. The lost database may have voted
+            in that term, so this replica must not.
         """
         self.admitted = True
         if self.term <= term and self.vote is None:
             self.vote = NOBODY
 
     def know(self, *names: str) -> None:
-        """Speak with these replicas, too."""
+        """Start exchanging messages with the named replicas."""
         for name in names:
             if name != self.name and name not in self.others:
                 self.others += (name,)
@@ -232,27 +239,27 @@ class Raft:
                     self.role.forget(name)
 
     def drop(self, name: str) -> None:
-        """Speak no more with a replica that is no member."""
+        """Stop exchanging messages with a replica that is not a member."""
         assert name not in self.rosters.latest.members
         self.others = tuple(other for other in self.others if other != name)
         if isinstance(self.role, Leader):
             self.role.forget(name)
 
     def count(self, voter: str, *, counts: bool) -> None:
-        """Say whether ``voter`` has the file that the group knows."""
+        """Set whether ``voter`` is admitted and so counts towards a quorum."""
         if counts:
             self.uncounted.discard(voter)
         else:
             self.uncounted.add(voter)
 
     def has_new_file(self, voter: str) -> None:
-        """What ``voter`` has acknowledged was in another file."""
+        """Forget ``voter``'s progress and digests after its database is replaced."""
         self.digests.forget(voter)
         if isinstance(self.role, Leader):
             self.role.forget(voter)
 
     def has_caught_up(self, voter: str) -> bool:
-        """Whether ``voter`` holds all that is committed, as far as a leader knows."""
+        """Return whether this replica leads and ``voter`` has all committed entries."""
         return (
             isinstance(self.role, Leader)
             and self.role.progress[voter].streaming
@@ -260,28 +267,29 @@ class Raft:
         )
 
     def successor(self, among: Collection[str]) -> str | None:
-        """Who of some voters should lead next: one that holds all that is committed,
-        with checked tables if there is such a one. Leaders alone."""
+        """Choose the next leader from ``among``. Only a leader may call this.
+
+        The successor must have all committed entries. Verified voters are preferred.
+        """
         assert isinstance(self.role, Leader)
         progress = self.role.progress
         able = [v for v in self.voters if v in among and self.has_caught_up(v)]
         return min(able, key=lambda voter: not progress[voter].hears, default=None)
 
     def match_index(self, voter: str) -> int:
-        """The last index that ``voter`` is known to hold, as far as a leader knows."""
+        """Return ``voter``'s match index, or 0 if this replica is not the leader."""
         role = self.role
         return role.progress[voter].match_index if isinstance(role, Leader) else 0
 
     def awaits_snapshot(self, voter: str) -> bool:
-        """Whether ``voter`` is to install the machine's tables, for all that a leader
-        knows."""
+        """Return whether this replica leads and is sending ``voter`` a snapshot."""
         return (
             isinstance(self.role, Leader)
             and self.role.progress[voter].mode == "snapshot"
         )
 
     def peer_connected(self, voter: str) -> None:
-        """Messages reach ``voter`` from now on; earlier ones may be lost."""
+        """Record a new connection to ``voter``. Earlier messages may have been lost."""
         self.connected.add(voter)
         if isinstance(self.role, Leader):
             self.role.connected(voter)
@@ -290,20 +298,21 @@ class Raft:
         self.connected.discard(voter)
 
     def leader_crashed(self, leader: str) -> None:
-        """``leader`` closed its connection and does not lead where it listened.
+        """Handle a hint that ``leader`` has crashed.
 
-        A hint: it ends this replica's own lease and nobody else's.
+        The hint comes when its connection has closed and no leader answers at its
+        address. It ends only this replica's lease.
         """
         if self.admitted:
             self.role.leader_crashed(leader)
 
     def step(self, sender: str, message: PeerMessage) -> None:
-        """Take a message of another replica, unless that was dropped since."""
+        """Process a peer's message, unless that peer has been removed."""
         if sender in self.others:
             self._step(sender, message)
 
     def propose(self, commands: Sequence[msgspec.Raw]) -> int:
-        """Append commands to the log; return the first one's index. Leaders alone."""
+        """Append commands and return the first index. Only a leader may call this."""
         assert isinstance(self.role, Leader)
         first = self.log.last_index + 1
         numbered = enumerate(commands, first)
@@ -313,7 +322,7 @@ class Raft:
         return first
 
     def change(self, command: Admission | Roster) -> None:
-        """Append what changes who counts. Only where it :attr:`may_change`."""
+        """Append an admission or configuration change. Requires :attr:`may_change`."""
         assert isinstance(self.role, Leader)
         assert self.may_change
         index = self.propose([msgspec.Raw(msgspec.json.encode(command))])
@@ -324,39 +333,42 @@ class Raft:
             self.regroup()
 
     def read(self, ticket: int) -> None:
-        """Ask whether this replica still leads; ``ticket`` comes back in the output's
-        ``confirmed_reads``, or never if it does not. Leaders alone."""
+        """Start a linearizable read. Only a leader may call this.
+
+        ``ticket`` appears in the output's ``confirmed_reads`` once a quorum confirms
+        the leadership, and never otherwise.
+        """
         assert isinstance(self.role, Leader)
         self.role.reads.add(ticket)
 
     def hand_over(self, voter: str) -> None:
-        """Make ``voter`` the leader, gracefully (3.10). Leaders alone."""
+        """Transfer leadership to ``voter`` (3.10). Only a leader may call this."""
         assert isinstance(self.role, Leader)
         self.role.hand_over(voter)
 
     def fetched(self, voter: str, entries: Sequence[Entry]) -> None:
-        """Give the entries that ``fetches`` of an output asked for."""
+        """Supply the entries that the output's ``fetches`` requested."""
         if isinstance(self.role, Leader):
             self.role.fetched(voter, entries)
 
     def compact(self, through: int) -> None:
-        """The entries up to ``through`` are applied, and gone from the disk (5.1)."""
+        """Record that entries up to ``through`` were deleted from disk (5.1)."""
         assert through <= self.applied_index
         self.log.compact(through)
 
     def send_snapshot_part(self, voter: str, part: InstallSnapshot) -> None:
-        """Send a part of a snapshot, in the term in which it was asked for."""
+        """Send a snapshot part, unless the term has changed or digests are in doubt."""
         if self.digests.in_doubt:
             return
         if isinstance(self.role, Leader) and part.term == self.term:
             self.send(voter, part)
 
     def begins_install(self, last_index: int, last_term: int) -> bool:
-        """A snapshot is there whole: say whether it is to be installed.
+        """Return whether to install a fully received snapshot, and begin if so.
 
-        It is not where the log has come to hold its last entry: what follows that may
-        have been acknowledged, and must not go. While it is installed no entries are
-        taken, since the log that they would follow on is being replaced.
+        It is skipped if the log now contains its last entry, because later entries may
+        have been acknowledged and must be kept. During an installation no entries are
+        accepted, since the log is being replaced.
         """
         if self.log.term(last_index) == last_term:
             self.commit_through(last_index)
@@ -364,14 +376,14 @@ class Raft:
         return self.installing
 
     def install_refused(self) -> None:
-        """The snapshot was not sound: tables and log are as they were."""
+        """Cancel the installation of an invalid snapshot. Nothing was changed."""
         assert self.installing
         self.installing = False
 
     def installed(
         self, leader: str, last_index: int, last_term: int, roster: Roster | None = None
     ) -> None:
-        """The machine's tables are those of a snapshot; the log begins behind it."""
+        """Record that a snapshot was installed, and continue the log after it."""
         assert self._under_way is None
         assert self.installing
         self.installing = False
@@ -384,11 +396,11 @@ class Raft:
         reply = AppendEntriesReply(self.term, match_index=last_index)
         self.send_when_synced(leader, reply)
 
-    # --- what the outside asks ------------------------------------------------------
+    # --- State and outputs for the driver -------------------------------------------
 
     @property
     def leader(self) -> str | None:
-        """Whom this replica takes for its term's leader."""
+        """The leader of the current term, if this replica knows it."""
         return self.role.leader
 
     @property
@@ -397,12 +409,12 @@ class Raft:
 
     @property
     def disk_stalls(self) -> bool:
-        """Whether one transaction takes so long that another should lead (L3)."""
+        """Whether the pending write is so slow that another should lead (L3)."""
         return self._ticks_writing >= self.ticks.disk_stall
 
     @property
     def is_writing(self) -> bool:
-        """Whether a Ready is under way."""
+        """Whether a Ready is waiting for :meth:`advance`."""
         return self._under_way is not None
 
     @property
@@ -413,8 +425,11 @@ class Raft:
 
     @property
     def may_serve(self) -> bool:
-        """Whether it leads, has applied an entry of its own term (6.4), and nobody
-        disputes its tables (S4)."""
+        """Whether this replica may serve requests.
+
+        It must lead, have applied an entry of its own term (6.4), and have no dispute
+        about its tables (S4).
+        """
         return (
             isinstance(self.role, Leader)
             and self.applied_index >= self.role.first_index
@@ -423,8 +438,11 @@ class Raft:
 
     @property
     def may_change(self) -> bool:
-        """Whether it may change who counts: once the last change is committed, and an
-        entry of its own term, which shuts out the changes of former leaders."""
+        """Whether this replica may propose an admission or configuration change.
+
+        The previous change must be applied. So must an entry of this term, which rules
+        out uncommitted changes of former leaders.
+        """
         return (
             isinstance(self.role, Leader)
             and self.may_serve
@@ -435,8 +453,11 @@ class Raft:
 
     @property
     def may_campaign(self) -> bool:
-        """Whether it may stand: until its removal is committed it may be the only one
-        whose log can win (4.2.2)."""
+        """Whether this replica may campaign.
+
+        A removed replica may until its removal is committed, because its log may be the
+        only one that can win (4.2.2).
+        """
         committed = self.rosters.at(self.commit_index)
         return self.admitted and self.name in (*self.voters, *committed.voters)
 
@@ -446,14 +467,16 @@ class Raft:
 
     @property
     def is_busy(self) -> bool:
-        """Whether proposals had better gather: its own disk and the majority both
-        have entries in hand."""
+        """Whether to batch proposals, as both the disk and the quorum are busy."""
         return self._under_way is not None and self.commit_index < self.log.last_index
 
     @property
     def applicable_index(self) -> int:
-        """The last entry that may be applied at once. What a majority has synced need
-        not wait for this replica's disk (10.2.1), once that has been given the term."""
+        """The last index that may be applied now.
+
+        Committed entries need not wait for this replica's own disk (10.2.1), provided
+        that the current term has been handed to it.
+        """
         has_term = self._written_hard_state.term == self.term
         last_index = self.synced_index
         if has_term and self.log.cache_bytes <= AHEAD_CACHE_BYTES_MAX:
@@ -462,23 +485,23 @@ class Raft:
 
     @property
     def handing_over(self) -> bool:
-        """Whether proposals are to wait."""
+        """Whether a leadership transfer is in progress, during which proposals wait."""
         return type(self.role) is Leader and self.role.handing_over_to is not None
 
     def flush(self) -> None:
-        """Turn what has come together into messages."""
+        """Turn accumulated proposals, commits and reads into messages."""
         if isinstance(self.role, Leader):
             self.role.flush()
 
     def take_output(self) -> Output:
-        """What is to be done now; the next one begins empty."""
+        """Return the pending output and clear it."""
         output, self.output = self.output, Output()
         return output
 
     def ready(self) -> Ready | None:
-        """What is to be written, applied and then said; None where nothing is.
+        """Return the next state to write, or None if there is none.
 
-        One at a time: the next comes after :meth:`advance`.
+        Only one Ready is pending at a time. Call :meth:`advance` before the next.
         """
         if self._under_way is not None:
             return None
@@ -502,18 +525,18 @@ class Raft:
         return self._under_way
 
     def applied(self, index: int) -> None:
-        """Entries through ``index`` are applied."""
+        """Record that the entries up to ``index`` are applied."""
         assert self.applied_index <= index <= self.commit_index
         self.applied_index = index
 
     def advance(self, applied_index: int) -> None:
-        """The Ready under way is written, and applied through ``applied_index``."""
+        """Record that the pending Ready is written, and how far it is applied."""
         ready = self._under_way
         assert ready is not None
         self._under_way = None
         self._ticks_writing = 0
         self._synced_hard_state = self._written_hard_state
-        # What a leader has contradicted meanwhile is not among the written.
+        # A truncation during the write has already lowered written_index.
         self.synced_index = self.written_index
         self.regrouped |= self.applied_index < self.rosters.latest.index
         self.applied(applied_index)
@@ -522,16 +545,16 @@ class Raft:
             if receiver == self.name:
                 self._step(self.name, message)
 
-    # --- what the roles use ---------------------------------------------------------
+    # --- Used by the roles ----------------------------------------------------------
 
     def send(self, voter: str, message: PeerMessage) -> None:
-        """Send at once: the message promises nothing that a crash could take back."""
+        """Send a message that does not depend on unsynced state."""
         self.output.messages.append((voter, message))
 
     def send_when_synced(self, voter: str, message: PeerMessage) -> None:
-        """Send after the transaction that holds what the message promises.
+        """Send a message after the next Ready has been synced.
 
-        A later acknowledgement of the same term stands for the earlier ones.
+        An acknowledgement replaces the previous one of the same term and receiver.
         """
         if isinstance(message, AppendEntriesReply) and self._when_synced:
             receiver, last = self._when_synced[-1]
@@ -549,7 +572,7 @@ class Raft:
         self.commit_index = max(self.commit_index, index)
 
     def truncate_after(self, index: int) -> None:
-        """Drop the entries after ``index``, which the leader has contradicted."""
+        """Drop the entries after ``index``, which conflict with the leader's."""
         assert index >= self.commit_index, "a committed entry is never dropped"
         self.log.truncate_after(index)
         self.written_index = min(self.written_index, index)
@@ -559,7 +582,7 @@ class Raft:
             self.regroup()
 
     def regroup(self) -> None:
-        """Go by the latest roster."""
+        """Switch to the latest cluster configuration."""
         self.regrouped = True
         self.voters = self.preference.order = self.rosters.latest.voters
         self.digests.regroup(self.voters)
@@ -571,9 +594,9 @@ class Raft:
         return follower
 
     def become_pre_candidate(self, undecided: Candidate | None = None) -> None:
-        """Ask whether an election could be won; alone in the group, it can.
+        """Start a pre-vote, which succeeds at once in a group of one.
 
-        :param undecided: this term's election, if it has timed out.
+        :param undecided: the current term's election, if it has timed out.
         """
         campaign = PreCandidate(self, undecided)
         self.role = campaign
@@ -581,19 +604,19 @@ class Raft:
             self.become_candidate(handed_over=False)
 
     def become_candidate(self, *, handed_over: bool) -> None:
-        """Stand for election in the next term."""
+        """Start an election in the next term."""
         assert self.admitted
         self.term += 1
         self.vote = self.name
         self.role = Candidate(self, handed_over=handed_over)
 
     def become_leader(self) -> None:
-        """Lead this term, and begin it with an entry of its own."""
+        """Become the leader, and append this term's no-op entry."""
         assert self.vote == self.name
         self.role = Leader(self)
         self.propose([NO_OP])
 
-    # --- the term rule --------------------------------------------------------------
+    # --- Term handling --------------------------------------------------------------
 
     def _step(self, sender: str, message: PeerMessage) -> None:
         match message:
@@ -603,7 +626,7 @@ class Raft:
             case RequestVote() if ignores(self, message):
                 return
             case PreVoteReply(granted=True):
-                pass  # Its term is the one that was asked for, not the voter's.
+                pass  # This carries the requested term, not the voter's.
             case _ if message.term > self.term:
                 self._raise_term(sender, message)
         if message.term < self.term:
@@ -614,14 +637,14 @@ class Raft:
             self.role.step(sender, message)
 
     def _raise_term(self, sender: str, message: PeerMessage) -> None:
-        """A greater term makes everyone a follower in it (3.3)."""
+        """Adopt a higher term and become a follower (3.3)."""
         self.term = message.term
         self.vote = None
         leads = isinstance(message, AppendEntries | Heartbeat | InstallSnapshot)
         self.become_follower(leader=sender if leads else None)
 
     def _answer_old_term(self, sender: str, message: PeerMessage) -> None:
-        """Tell a leader or candidate of an older term about this one (3.3)."""
+        """Send the current term to a leader or candidate of an older one (3.3)."""
         match message:
             case AppendEntries() | Heartbeat() | InstallSnapshot():
                 self.send(sender, HeartbeatReply(self.term, round=0))

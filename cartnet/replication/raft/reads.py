@@ -1,4 +1,4 @@
-"""Read-index (6.4): linearizable reads for a round of heartbeats, without an entry."""
+"""Linearizable reads that need a round of heartbeats but no log entry (6.4)."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ class ConfirmedRead(msgspec.Struct, frozen=True):
 
 
 class Reads:
-    """The leader's reads that wait for a majority to say that it still leads.
+    """The reads that wait for a quorum to confirm that this replica still leads.
 
-    A read takes part in the first round that starts after it came. One round is under
-    way at a time, so that many reads share it.
+    A read joins the first heartbeat round that starts after it arrives. A new round is
+    started for reads only when none is pending, so many reads share it.
     """
 
     def __init__(self) -> None:
@@ -26,7 +26,7 @@ class Reads:
         self._asked: deque[tuple[int, int, list[int]]] = deque()
 
     def __bool__(self) -> bool:
-        """Whether reads wait for a round to start."""
+        """Return whether any read is waiting for a round to start."""
         return bool(self._waiting)
 
     @property
@@ -37,13 +37,13 @@ class Reads:
         self._waiting.append(ticket)
 
     def ask(self, round_: int, commit_index: int) -> None:
-        """Heartbeats of ``round_`` leave now, and ask for all reads that waited."""
+        """Attach all waiting reads to the heartbeat round that is being sent."""
         if self._waiting:
             self._asked.append((round_, commit_index, self._waiting))
             self._waiting = []
 
     def confirmed(self, round_: int) -> list[ConfirmedRead]:
-        """A majority has answered heartbeats of ``round_`` or later."""
+        """Remove and return the reads of all rounds up to ``round_``."""
         ready: list[ConfirmedRead] = []
         while self._asked and self._asked[0][0] <= round_:
             _, read_index, tickets = self._asked.popleft()

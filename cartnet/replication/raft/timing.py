@@ -1,4 +1,4 @@
-"""Every duration of the consensus, in ticks."""
+"""Raft's timeouts and intervals, converted to ticks."""
 
 from __future__ import annotations
 
@@ -6,33 +6,33 @@ from dataclasses import dataclass
 from typing import Final
 
 CAUGHT_UP_SECONDS: Final = 2.0
-"""How long a preferred replica must have kept up before it is handed the office."""
+"""The time that a preferred replica must keep up before it is made leader."""
 
 DISK_STALL_SECONDS: Final = 2.0
-"""A leader whose disk takes longer for one transaction hands its office over (L3)."""
+"""A leader transfers its leadership if one transaction takes longer than this (L3)."""
 
 HAND_OVER_PAUSE_SECONDS_MIN: Final = 3.0
 HAND_OVER_PAUSE_SECONDS_MAX: Final = 60.0
-"""Between two hand-overs by one replica; doubled by each that follows soon after."""
+"""The bounds of the exponential backoff between a replica's leadership transfers."""
 
 RANK_SECONDS: Final = 0.1
-"""What each rank adds to an election delay; the jitter stays below it."""
+"""The time that each rank adds to the election timeout. The jitter is smaller."""
 
 CRASH_RANK_SECONDS: Final = 0.03
-"""What each rank adds to the first pre-vote after the leader has crashed."""
+"""The time that each rank adds to the first pre-vote after a leader crash."""
 
 PRE_VOTE_SECONDS: Final = 0.05
-"""Between two rounds of pre-votes that were not granted."""
+"""The interval between unsuccessful rounds of pre-votes."""
 
 
 @dataclass(frozen=True)
 class Ticks:
     """Durations in ticks.
 
-    :ivar heartbeat: between a leader's heartbeats.
-    :ivar election: without a leader before a follower campaigns, at least; a leader's
-        lease; a leader without a majority for that long steps down (check-quorum, 6.2).
-    :ivar rank: added to an election delay for each rank; greater than the jitter.
+    :ivar heartbeat: the interval between a leader's heartbeats.
+    :ivar election: the minimum election timeout. It is also the length of a follower's
+        lease, and the time after which a leader without a quorum steps down (6.2).
+    :ivar rank: the time that each rank adds to the election timeout.
     """
 
     heartbeat: int
@@ -47,7 +47,7 @@ class Ticks:
 
     @classmethod
     def of(cls, heartbeat: float, election_timeout: float, tick: float) -> Ticks:
-        """Turn the configuration's seconds into ticks of ``tick`` seconds."""
+        """Convert the configured durations to ticks of ``tick`` seconds."""
 
         def ticks(seconds: float) -> int:
             return max(1, round(seconds / tick))

@@ -1,4 +1,4 @@
-"""Who gets a vote: the same in every role (3.4, 3.6.1, 4.2.3, 9.6)."""
+"""The rules for granting votes, in every role (3.4, 3.6.1, 4.2.3, 9.6)."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def consider_pre_vote(raft: Raft, sender: str, asked: PreVote) -> None:
-    """Say whether ``sender`` could have our vote; nothing changes by it (9.6).
+    """Reply whether ``sender`` would get this replica's vote, without voting (9.6).
 
     A vote that is still being synced may decide the current election. Granting a
     pre-vote now would end that election first, and on slow disks every later one too.
@@ -35,16 +35,16 @@ def consider_pre_vote(raft: Raft, sender: str, asked: PreVote) -> None:
 
 
 def ignores(raft: Raft, asked: RequestVote) -> bool:
-    """Whether a lease protects the leader from this request's term (4.2.3).
+    """Return whether to ignore a vote request because of the leader's lease (4.2.3).
 
-    The term is not even looked at: a replica that was cut off must not depose a
-    leader that a majority hears.
+    Its term is not adopted, so a replica that was partitioned cannot depose a leader
+    that a majority still follows.
     """
     return raft.role.in_lease and not asked.handed_over and asked.term > raft.term
 
 
 def consider_vote(raft: Raft, sender: str, asked: RequestVote) -> None:
-    """Vote at most once a term, for a log at least as up to date as ours (3.6.1)."""
+    """Grant at most one vote per term, and only to an up-to-date log (3.6.1)."""
     assert asked.term <= raft.term, "the term rule comes first"
     granted = (
         raft.admitted

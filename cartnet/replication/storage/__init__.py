@@ -1,23 +1,23 @@
-"""One SQLite file a replica: its log, its hard state and the state it has applied.
+"""A replica's SQLite database: its Raft log, hard state and applied state.
 
 Read in this order::
 
-    journal.py            the log and the hard state as tables (pure over a cursor)
-    digest.py             a digest of the tables, kept as they are written
-    schema.py             which tables there are, their definitions kept beside them
-    apply.py              what an entry does to the machine's tables
-    snapshot.py           the tables as rows, copied out at one index
-    incoming_snapshot.py  a snapshot that comes, put in place at once
-    transaction.py        what one commit holds
-    read_ahead.py         what the next commands will need, after a start
-    owner.py              whose file it is
-    join_marker.py        beside a file: its group has changed its members
-    recovery.py           one file goes on for a group that has lost its majority
-    folders.py            names that outlast a power cut
-    lock.py               one process a file
-    claims.py             before the reactor runs: may this replica have this file?
-    table_scan.py         all rows of a table, some hundred in one step
-    syncs.py              syncs that have failed, whatever SQLite says
-    database.py           threads and connections, over adbapi
-    storage.py            what a replica holds in its hand
+    storage.py            the Storage class, which the replica uses
+    transaction.py        the transactions that append, apply and flush
+    journal.py            the tables of the log and the hard state
+    apply.py              applies one entry, including schema migrations
+    digest.py             an incremental digest of the tables, and scrubbing
+    schema.py             detects damage to the table definitions
+    snapshot.py           takes a snapshot of the tables
+    incoming_snapshot.py  stages and installs a snapshot from the leader
+    read_ahead.py         warms the object cache after a start
+    owner.py              the meta table: owner, storage ids and format version
+    claims.py             locks a database and checks its owner at start-up
+    lock.py               the lock file that allows one process per database
+    join_marker.py        a marker file that prevents a second bootstrap
+    recovery.py           recovers a group from one surviving database
+    database.py           SQLite connections and their threads
+    syncs.py              detects failed fsync calls that SQLite hides
+    table_scan.py         reads whole tables in chunks
+    folders.py            creates and syncs folders durably
 """

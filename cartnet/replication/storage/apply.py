@@ -1,4 +1,4 @@
-"""What an entry of the log does to the machine's tables, wherever a log is replayed."""
+"""Applies one log entry to the tables. Every replay of a log uses this."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 def apply(
     tables: Tables, index: int, command: bytes, machine: Machine
 ) -> Answer | None:
-    """Apply the entry at ``index``; the answer is None where no machine sees it."""
+    """Apply an entry, and return its result; None for a no-op or group command."""
     if command == journal.NULL_COMMAND:
         return None
     concerning_group = group_command(command)
@@ -32,7 +32,7 @@ def apply(
 
 
 def upgrade(tables: Tables, version: int) -> None:
-    """Raise the machine's tables to a version; nothing where they have it."""
+    """Migrate the tables to a format version, unless they already have it."""
     present = group.version(tables)
     if version <= present:
         return

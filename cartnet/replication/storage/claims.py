@@ -1,4 +1,4 @@
-"""Before the reactor runs: may this process start this replica on this file?"""
+"""Locks a replica's database and checks its owner, before the reactor starts."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from cartnet.replication.storage.lock import FileLock, Held
 from cartnet.replication.storage.owner import Owner, StartError
 
 _PASSING: Final = (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR)
-"""What a disk refuses at one time it may do at another."""
+"""SQLite errors that may be temporary, and so do not prevent the claim."""
 
 
 def claim(path: Path, claimant: Owner) -> FileLock:
-    """Make the folder, take the lock, and look whose file it is.
+    """Create the folder, take the lock, and check that the database is ours.
 
-    The database is looked at only under the lock and only through SQLite, and is
-    closed again before this returns: no other connection of this process can lose its
-    locks by it. A damaged one may be had, and one that is locked or has no room:
-    opening it finds that out.
+    The database is inspected only under the lock and through SQLite, and is closed
+    again before this returns. Other connections of this process therefore keep their
+    POSIX locks. A database that is damaged, busy or on a full disk can be claimed, and
+    the problem surfaces when it is opened.
 
     :raises StartError: with one line that says what is wrong and what to do.
     """
@@ -80,7 +80,7 @@ def _inspect(path: Path, claimant: Owner) -> None:
             )
         ) as connection:
             cursor = connection.cursor()
-            # Immediate: a file that cannot be written is found out now.
+            # Take the write lock, to detect a read-only file now.
             cursor.execute("BEGIN IMMEDIATE")
             owner.check(cursor, claimant, str(path))
             if join_marker.read(path) is None:

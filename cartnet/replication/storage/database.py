@@ -1,9 +1,9 @@
-"""Threads and connections: :class:`~cartnet.base.environment.Disk` over ``adbapi``.
+"""Implements :class:`~cartnet.base.environment.Disk` with ``adbapi`` and threads.
 
-SQLite 3.7.0 to 3.51.2, but for 3.44.6 and 3.50.7, can corrupt a WAL file that two
-connections use when a checkpoint and a commit race (sqlite.org/wal.html#walresetbug).
-So the library is chosen, and where none is sound a file has one connection, which reads
-too.
+SQLite 3.7.0 to 3.51.2, except for 3.44.6 and 3.50.7, can corrupt a WAL database when a
+checkpoint and a commit race on two connections (sqlite.org/wal.html#walresetbug). A
+fixed library is used if one is installed. Otherwise reads share the writer's
+connection.
 """
 
 from __future__ import annotations
@@ -34,27 +34,26 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Worker
 
 SOUND_VERSIONS: Final = ((3, 44, 6), (3, 50, 7), (3, 51, 3))
-"""The first sound one of each branch that was mended; all later branches are."""
+"""The first release of each SQLite branch with the fix. Later branches all have it."""
 
 WAL_PAGES_MAX: Final = 4_000
-"""Pages (4 KiB) of WAL after which a commit copies them into the database."""
+"""The size of the WAL, in 4 KiB pages, at which a commit runs a checkpoint."""
 
 WAL_BYTES_KEPT_MAX: Final = 32 * 1024 * 1024
-"""A WAL that a long read let grow is cut back to this when it starts over."""
+"""A WAL that grew during a long read is truncated to this size when it is reset."""
 
 BUSY_SECONDS_MAX: Final = 5.0
-"""How long a statement waits for another program's lock, such as a backup's."""
+"""The longest that a statement waits for another program's lock, such as a backup's."""
 
 STATEMENTS_KEPT: Final = 256
-"""Prepared statements a connection keeps; a machine uses about a hundred."""
+"""The size of the prepared statement cache. A state machine uses about a hundred."""
 
 
 def library() -> tuple[str, bool]:
-    """Choose the DB-API module, and say whether its SQLite is sound for two
-    connections.
+    """Return the DB-API module to use, and whether it has the WAL reset fix.
 
-    One process must use one library for a file: two of them do not see each other's
-    POSIX locks.
+    A process must use only one SQLite library for a file, because two libraries do not
+    see each other's POSIX locks.
     """
     if is_sound(sqlite3.sqlite_version_info):
         return "sqlite3", True
@@ -68,7 +67,7 @@ def library() -> tuple[str, bool]:
 
 
 def is_sound(version: tuple[int, ...]) -> bool:
-    """Say whether two connections of this SQLite may share a file."""
+    """Return whether this SQLite version is safe with two connections to a file."""
     return version >= SOUND_VERSIONS[-1] or any(
         sound[:2] == version[:2] and version >= sound for sound in SOUND_VERSIONS
     )
@@ -79,25 +78,25 @@ def _null(_: None) -> None:
 
 
 class ThreadedDisk:
-    """Opens SQLite files, each connection in one thread of its own."""
+    """Opens SQLite files, with a dedicated thread for each connection."""
 
     def __init__(
         self, reactor: IReactorThreads, *, module: str = "", sound: bool = True
     ) -> None:
-        """Use ``module``, by default what :func:`library` chooses.
+        """Use the DB-API ``module``, by default that from :func:`choose_library`.
 
-        ``sound`` says of a given module whether two connections may share a file.
+        :param has_fix: whether the given module is safe with two connections to a file.
         """
         self._reactor = reactor
         self._module, self._sound = (module, sound) if module else library()
-        # Without an adapter the driver searches for one at each null that it binds, by
-        # way of two exceptions: fifty times what a number costs.
+        # Without an adapter, the driver searches for one on each null that it binds.
+        # That raises two exceptions and costs fifty times as much as binding a number.
         importlib.import_module(self._module).register_adapter(NoneType, _null)
         self._writers: dict[Path, ThreadWorker] = {}
         self._never = threading.Event()
 
     def open(self, path: Path, *, read_only: bool) -> Worker:
-        """Open ``path``; it is touched by the first job, in the worker's thread."""
+        """Return a worker for ``path``. Its first job opens the file, in its thread."""
         path = path.absolute()
         if read_only and not self._sound and path in self._writers:
             return SharedWorker(self._writers[path])
@@ -116,15 +115,15 @@ class ThreadedDisk:
         return join_marker.read(path)
 
     def rest(self) -> None:
-        """Threads share one interpreter: without a pause a count takes half of it."""
+        """Sleep briefly, so that a scrub does not hold the GIL half of the time."""
         self._never.wait(REST_SECONDS)
 
 
 class _OneThread:
-    """As much of Twisted's ``ThreadPool`` as ``adbapi`` uses, for a pool of one.
+    """A minimal single-thread replacement for Twisted's ``ThreadPool``.
 
-    That one coordinates a team, under locks written in Python: to hand it a job costs
-    more than the job that appends to the log.
+    Twisted's pool coordinates its threads with locks written in Python, so submitting a
+    job costs more than appending to the log.
     """
 
     def __init__(self, name: str) -> None:
@@ -151,11 +150,11 @@ class _OneThread:
             except BaseException:
                 outcome = False, Failure()
             done(*outcome)
-            del done, job, args, outcome  # They may be large, and the next job far.
+            del done, job, args, outcome  # Free large values before waiting.
 
 
 class _Pool(adbapi.ConnectionPool):
-    """One connection in one thread, which jobs get without a wrapper around it."""
+    """An ``adbapi`` pool with one thread, which passes jobs the raw connection."""
 
     connectionFactory: Any = staticmethod(adbapi.ConnectionPool.connect)  # noqa: N815 # Twisted's name
 
@@ -166,13 +165,13 @@ class _Pool(adbapi.ConnectionPool):
 
     @override
     def start(self) -> None:
-        # Where the reactor runs, this comes before `__init__` has ended.
+        # If the reactor is running, this is called before `__init__` has finished.
         self.threadpool = self._thread
         super().start()
 
 
 class ThreadWorker:
-    """One connection and its thread: an ``adbapi`` pool of one."""
+    """A worker with one SQLite connection and one thread."""
 
     def __init__(
         self,
@@ -195,7 +194,7 @@ class ThreadWorker:
             f"{path.as_uri()}?mode={'ro' if read_only else 'rwc'}",
             uri=True,
             timeout=BUSY_SECONDS_MAX,
-            isolation_level=None,  # Jobs say BEGIN and COMMIT themselves.
+            isolation_level=None,  # Jobs issue BEGIN and COMMIT themselves.
             check_same_thread=False,  # interrupt() comes from the reactor's thread.
             cached_statements=STATEMENTS_KEPT,
             cp_openfun=self._opened,
@@ -210,7 +209,7 @@ class ThreadWorker:
         return done
 
     def _watched(self, job: Callable[[Any], Any], connection: Any) -> Any:
-        """:raises SyncFailed: whatever the job says of it."""
+        """Run a write job, and raise :class:`SyncFailed` if an fsync has failed."""
         try:
             result = job(connection)
         except Exception:
@@ -220,23 +219,23 @@ class ThreadWorker:
         return result
 
     def interrupt(self) -> None:
-        # The lock keeps the thread from closing the connection meanwhile; it is never
-        # held for longer than an assignment or this call, which does not wait.
+        # The lock keeps the worker thread from closing the connection during this call.
+        # It is only held for an assignment or for this non-blocking call.
         with self._connection_lock:
             if self._connection is not None:
                 self._connection.interrupt()
 
     def close(self) -> Deferred[None]:
         assert self._closed is None, "a worker is closed once"
-        # The connection is closed in its own thread, behind the last job, because the
-        # last one of a file copies the whole WAL: the reactor must not wait for that.
+        # Close in the worker thread, after the last job. Closing a file's last
+        # connection checkpoints the whole WAL, which must not block the reactor.
         self._closed = deferToThreadPool(
             self._reactor, self._pool.threadpool, self._disconnect
         )
         return self._closed.addBoth(self._ended)
 
     def _ended(self, result: Any) -> Any:
-        # The thread is idle now, so joining it does not hold the reactor.
+        # The thread is idle now, so joining it does not block the reactor.
         self._pool.close()
         if self._writers.get(self._path) is self:
             del self._writers[self._path]
@@ -250,7 +249,7 @@ class ThreadWorker:
         self._syncs.close()
 
     def _opened(self, connection: Any) -> None:
-        """Set a new connection up, in its thread."""
+        """Configure a new connection. This runs in its thread."""
         try:
             if self._read_only:
                 connection.execute("PRAGMA query_only = ON")
@@ -273,10 +272,10 @@ _WRITER_PRAGMAS: Final = (
     "synchronous = FULL",
     f"wal_autocheckpoint = {WAL_PAGES_MAX}",
     f"journal_size_limit = {WAL_BYTES_KEPT_MAX}",
-    # macOS alone: its fsync leaves the data in the drive's cache.
+    # On macOS, a plain fsync leaves the data in the drive's cache.
     "fullfsync = ON",
     "checkpoint_fullfsync = ON",
-    # In KiB: the pages that one transaction changes must not spill.
+    # In KiB. The pages that one transaction changes must fit in the cache.
     "cache_size = -24000",
 )
 _PRAGMAS: Final = (
@@ -288,7 +287,7 @@ _PRAGMAS: Final = (
 
 
 class SharedWorker:
-    """The writer's connection lent to readers, where two would not be safe."""
+    """Runs reads on the writer's connection, when two connections are unsafe."""
 
     def __init__(self, writer: ThreadWorker) -> None:
         self._writer = writer
@@ -307,7 +306,7 @@ class SharedWorker:
         self._writer.interrupt()
 
     def close(self) -> Deferred[None]:
-        """Fire at once: the connection and its thread are the writer's."""
+        """Do nothing, because the writer owns the connection and its thread."""
         return succeed(None)
 
 

@@ -1,12 +1,12 @@
-"""A digest of the state tables: replicas with equal ones are equal.
+"""A digest of the state tables, with which replicas detect divergence and damage.
 
-It is the sum modulo 2^256 of a hash of every row, so neither the order of rows nor how
-entries were batched into transactions matters. State tables are all those that are not
-storage's own: whatever a machine keeps is covered. What a machine changes is heard from
-its :class:`~cartnet.replication.objects.tables.Tables`.
+The digest is the sum of all row hashes modulo 2^256, so it depends neither on row order
+nor on how entries were batched. It covers every table except storage's own, and is
+updated incrementally from the changes that
+:class:`~cartnet.replication.objects.tables.Tables` flushes.
 
-A sum kept so does not see what was changed behind its back, by another program or by a
-failing disk: :func:`recount` does.
+Changes made by another program or a failing disk bypass those updates. :func:`scrub`
+finds them by recomputing the digest from all rows.
 """
 
 from __future__ import annotations
@@ -30,34 +30,34 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 DIGITS_SHOWN_MIN: Final = 16
-"""Of digests that people are shown; of hexadecimal ones, 64 bits."""
+"""The fewest hex digits (64 bits) shown when a digest is abbreviated."""
 
-# Threads that fight for the interpreter take longer than one after the other.
+# Scrubs at start-up run one at a time, because contending for the GIL is slower.
 _ONE_COUNTS: Final = threading.Lock()
 
 _MODULUS: Final = 1 << (8 * HASH_BYTES)
 
 
 class StateDamaged(journal.Damaged):
-    """The tables are not what was applied: this replica must not serve from them.
+    """The tables do not match their digest, so this replica must not serve them.
 
-    The log may be sound; a snapshot of another replica makes the tables right.
+    The log may be intact. A snapshot from another replica repairs the tables.
     """
 
 
 def hasher(table: str) -> Callable[[Row], int]:
-    """Return what makes the hash of a table's row."""
+    """Return the function that hashes the rows of ``table``."""
     known = TABLES.get(table)
     return known.hash if known is not None else lambda row: hashed((table, *row))
 
 
 def row_hash(row: Row) -> int:
-    """Return the hash of a row: the name of its table, then all its columns."""
+    """Return the hash of a row given as its table's name followed by its columns."""
     return hasher(row[0])(row[1:])
 
 
 def told_apart(*digests: str) -> list[str]:
-    """Shorten digests for people, but leave those that differ different."""
+    """Abbreviate digests for display, keeping different digests distinct."""
     digits = DIGITS_SHOWN_MIN
     longest = max(map(len, digests), default=0)
     while digits < longest and len({d[:digits] for d in digests}) < len(set(digests)):
@@ -65,24 +65,24 @@ def told_apart(*digests: str) -> list[str]:
     return [d if len(d) <= digits else f"{d[:digits]}..." for d in digests]
 
 
-# --- Kept ----------------------------------------------------------------------------
+# --- Maintaining the digest ----------------------------------------------------------
 
 
 def value(cursor: Cursor, tables: Tables) -> str:
-    """Return the digest of all that has been flushed, in hex."""
+    """Return the digest of the flushed tables, in hex."""
     stored = _stored(cursor)
     return in_hex((0 if stored is None else int(stored, 16)) + tables.change)
 
 
 def save(cursor: Cursor, tables: Tables) -> None:
-    """Write the digest of all that has been flushed; the last thing before a COMMIT."""
+    """Store the digest of the flushed tables. Call this just before COMMIT."""
     if tables.change:
         keep(cursor, value(cursor, tables))
         tables.change = 0
 
 
 def record(cursor: Cursor, tables: Tables, index: int) -> str:
-    """Remember the digest for comparison: ``index`` is the last entry flushed."""
+    """Record and return the digest at ``index``, the last flushed entry."""
     now = value(cursor, tables)
     cursor.execute(
         "INSERT INTO digests (idx, digest, checksum) VALUES (?, ?, ?)"
@@ -99,20 +99,17 @@ def record(cursor: Cursor, tables: Tables, index: int) -> str:
 
 
 def replace(tables: Tables, digest: str) -> None:
-    """All rows are others, put in place by SQL; ``digest`` is theirs.
-
-    Recorded digests are forgotten: they are of the tables before.
-    """
+    """Set the digest after all rows were replaced, and clear the recorded ones."""
     tables.cursor.execute("DELETE FROM digests")
     keep(tables.cursor, digest)
     tables.change = 0
 
 
 def due(index: int, command: bytes, version: int = versions.FIRST) -> bool:
-    """Say whether the digest after this entry is one to record.
+    """Return whether to record the digest after this entry.
 
-    Besides every ``DIGEST_ENTRIES`` that is so for entries without a command: a
-    leader's first, and the markers by which slow traffic is compared too.
+    It is recorded at fixed intervals and after each no-op. No-ops are a leader's first
+    entry and the markers that it adds so that a quiet group also compares digests.
     """
     every = DIGEST_ENTRIES if version < versions.BATCHED else DIGEST_ENTRIES_BATCHED
     return index % every == 0 or command == journal.NULL_COMMAND
@@ -124,16 +121,16 @@ def open_tables(
     bytes_max: int | None = None,
     check: Callable[[], None] = lambda: None,
 ) -> bool:
-    """Make what keeps the digest, and hold what is kept against the tables.
+    """Create the digest tables, and verify the state tables against the digest.
 
-    Call it once the machine's tables are there.
+    The state machine's tables must already exist.
 
-    :param bytes_max: the rows of a file that holds more are not read now.
-    :param check: called in between where this takes long; what it raises ends it.
-    :return: whether the rows were read.
-    :raises StateDamaged: they differ.
-    :raises cartnet.replication.storage.journal.Damaged: a recorded digest is not what
-        was written.
+    :param bytes_max: skip the verification if the database is larger than this.
+    :param check: called periodically, and may raise to cancel the verification.
+    :return: whether the tables were verified.
+    :raises StateDamaged: if the tables do not match the digest.
+    :raises cartnet.replication.storage.journal.Damaged: if a recorded digest fails its
+        checksum.
     """
     fresh = not _has_table(cursor, "digest")
     cursor.execute(
@@ -158,15 +155,16 @@ def open_tables(
     return True
 
 
-# --- Read ----------------------------------------------------------------------------
+# --- Reading and verifying -----------------------------------------------------------
 
 
 @dataclass(frozen=True)
 class Comparison:
-    """What was kept, and what is there, at one moment of the file; digests in hex.
+    """The stored and the recomputed digest, in hex, from one read transaction.
 
-    :ivar kept: None where the row that holds it is missing.
-    :ivar damage: what SQLite found wrong with the file, or None.
+    :ivar stored: the stored digest, or None if its row is missing.
+    :ivar computed: the digest recomputed from all rows.
+    :ivar damage: the error from SQLite's integrity check, or None.
     """
 
     applied_index: int
@@ -176,7 +174,7 @@ class Comparison:
 
     @property
     def difference(self) -> str | None:
-        """What is wrong, in words, or None."""
+        """A description of the problem, or None if the tables are intact."""
         if self.damage is not None:
             return f"the tables are damaged: {self.damage}"
         if self.kept is None:
@@ -191,9 +189,9 @@ class Comparison:
 
 
 def digest_at(cursor: Cursor) -> tuple[int, str]:
-    """Return the applied index and the digest kept for it, in hex.
+    """Return the applied index and its stored digest, in hex.
 
-    :raises StateDamaged: the row that holds it is missing.
+    :raises StateDamaged: if the digest's row is missing.
     """
     stored = _stored(cursor)
     if stored is None:
@@ -202,9 +200,9 @@ def digest_at(cursor: Cursor) -> tuple[int, str]:
 
 
 def recorded(cursor: Cursor, from_index: int = 0) -> tuple[tuple[int, str], ...]:
-    """Return the digests recorded at ``from_index`` and after, oldest first.
+    """Return the digests recorded from ``from_index`` on, oldest first.
 
-    :raises cartnet.replication.storage.journal.Damaged: one is not what was written.
+    :raises cartnet.replication.storage.journal.Damaged: if one fails its checksum.
     """
     cursor.execute(
         "SELECT idx, digest, checksum FROM digests WHERE idx >= ? ORDER BY idx",
@@ -218,10 +216,9 @@ def recorded(cursor: Cursor, from_index: int = 0) -> tuple[tuple[int, str], ...]
 
 
 def recount(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
-    """Return the digest of the tables as they are, in hex, from every row.
+    """Compute the digest from every row, in hex. Run this in a transaction.
 
-    In chunks, between which ``check`` is called; what that raises ends the count. Run
-    it in a transaction.
+    :param check: called between chunks, and may raise to cancel the computation.
     """
     total = 0
     for table in machine_tables(cursor):
@@ -233,11 +230,10 @@ def recount(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
 
 
 def compare(cursor: Cursor, check: Callable[[], None] = lambda: None) -> Comparison:
-    """Hold the kept digest against a recount, in the caller's transaction.
+    """Compare the stored digest with a recomputed one, in the caller's transaction.
 
-    SQLite looks whether pages, indexes and the list of free pages are sound first: a
-    query may miss a row by a damaged index, or a free page be one that holds rows,
-    although every row is right.
+    SQLite's integrity check runs first. Even if every row is right, a damaged index can
+    hide rows from queries, and a damaged free list can reuse a live page.
     """
     kept = _stored(cursor)
     index = journal.state(cursor).applied_index
@@ -252,17 +248,14 @@ def compare(cursor: Cursor, check: Callable[[], None] = lambda: None) -> Compari
 
 
 def is_damage(error: BaseException | None) -> bool:
-    """Say whether a failure's cause tells that a file is not what was written.
-
-    By its checksums, or by SQLite's word.
-    """
+    """Return whether ``error`` reports a damaged file, by checksum or from SQLite."""
     return isinstance(error, journal.Damaged) or is_corruption(error)
 
 
 def is_corruption(error: BaseException | None) -> bool:
-    """Say whether a driver's error tells of a damaged file (not of a full one, say).
+    """Return whether a driver's error reports corruption, not e.g. a full disk.
 
-    DB-API drivers are chosen when the process starts, so this goes by PEP 249's names.
+    The driver is chosen at start-up, so this compares PEP 249's class names.
     """
     kind = type(error).__name__
     return kind == "DatabaseError" or (
@@ -270,11 +263,11 @@ def is_corruption(error: BaseException | None) -> bool:
     )
 
 
-# --- Below ---------------------------------------------------------------------------
+# --- Helpers -------------------------------------------------------------------------
 
 
 def _unsound(cursor: Cursor) -> str | None:
-    """Return the first thing that SQLite finds wrong with the file, or None."""
+    """Return the first error from SQLite's integrity check, or None."""
     cursor.execute("PRAGMA integrity_check(1)")
     (found,) = cursor.fetchone()
     return None if found == "ok" else found
@@ -295,7 +288,7 @@ def _stored(cursor: Cursor) -> str | None:
 
 
 def keep(cursor: Cursor, digest: str) -> None:
-    """Write the one row that holds the digest."""
+    """Write the row that stores the digest."""
     cursor.execute(
         "INSERT INTO digest (one, digest) VALUES (1, ?)"
         " ON CONFLICT (one) DO UPDATE SET digest = excluded.digest",
@@ -311,5 +304,5 @@ def _has_table(cursor: Cursor, name: str) -> bool:
 
 
 def in_hex(total: int) -> str:
-    """Return the digest of rows whose hashes add up to ``total``."""
+    """Format a sum of row hashes as a digest."""
     return f"{total % _MODULUS:0{2 * HASH_BYTES}x}"

@@ -1,6 +1,6 @@
-"""Folders whose entries outlast a power cut.
+"""Creates and syncs folders so that their entries survive a power failure.
 
-A file's own sync does not cover its name, which is its folder's.
+Syncing a file does not sync its directory entry.
 """
 
 from __future__ import annotations
@@ -10,11 +10,11 @@ from pathlib import Path
 
 
 def make_folder(folder: Path) -> None:
-    """Make a folder, for this user alone, and those above it where they are missing.
+    """Durably create a folder (mode 0700) and any missing parents.
 
-    SQLite syncs the names in it, but not its own.
+    SQLite syncs the entries in a database's folder, but not that folder's own entry.
 
-    :raises OSError: that cannot be done.
+    :raises OSError: if a folder cannot be created or synced.
     """
     missing = [each for each in (folder, *folder.parents) if not each.exists()]
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -23,9 +23,9 @@ def make_folder(folder: Path) -> None:
 
 
 def sync_folder(folder: Path) -> None:
-    """Have what was made, renamed or removed in a folder on the disk.
+    """Sync a folder, making creations, renames and removals in it durable.
 
-    :raises OSError: that cannot be done.
+    :raises OSError: if the folder cannot be synced.
     """
     descriptor = os.open(folder, os.O_RDONLY)
     try:

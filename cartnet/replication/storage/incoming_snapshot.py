@@ -1,8 +1,7 @@
-"""A snapshot on its way in: parts are kept until all are there, then put in place.
+"""Stages the parts of a received snapshot, then installs them atomically.
 
-What the parts add up to is known before any table is touched. So they take the tables'
-place in one plain transaction: with a savepoint to go back to, SQLite would take longer
-for each row the more there are.
+The digest is verified before any table is changed, so the installation needs no
+savepoint. With one, SQLite's time per row would grow with the number of rows.
 """
 
 from __future__ import annotations
@@ -27,11 +26,11 @@ _decode = msgspec.json.Decoder(list[tuple[str, list[Row]]]).decode
 
 
 class _Unfit(Exception):
-    """The rows are none of these tables'."""
+    """The snapshot's rows do not fit this database's tables."""
 
 
 def create(cursor: Cursor) -> None:
-    """Make the table of parts that have come, in a fresh file."""
+    """Create the staging table in a new database."""
     cursor.execute(
         "CREATE TABLE incoming (part INTEGER PRIMARY KEY, rows BLOB NOT NULL,"
         " checksum INTEGER NOT NULL)"
@@ -39,19 +38,19 @@ def create(cursor: Cursor) -> None:
 
 
 def forget(cursor: Cursor) -> None:
-    """Drop the parts that have come for a former try."""
+    """Delete all staged parts."""
     cursor.execute("DELETE FROM incoming")
 
 
 class Incoming:
-    """The parts that have come since the first one; the writer's thread's own."""
+    """The snapshot that is being received. Only the writer thread may use it."""
 
     def __init__(self) -> None:
         self._parts = 0
         self._total: int | None = 0
 
     def stage(self, writer: Writer, part: int, rows: bytes) -> None:
-        """Keep a part that has come; the first one replaces all."""
+        """Store a received part. Part 0 discards all earlier parts."""
         cursor = writer.cursor
         if part == 0:
             forget(cursor)
@@ -68,7 +67,7 @@ class Incoming:
                     for table, some in _decode(rows)
                 )
         except (msgspec.MsgspecError, UnicodeEncodeError):
-            self._total = None  # No rows at all: nothing can make them fit.
+            self._total = None  # Undecodable, so the installation will fail.
 
     def install(
         self,
@@ -81,15 +80,14 @@ class Incoming:
         check: Callable[[], None],
         roster: Roster | None = None,
     ) -> bool:
-        """Put the parts in place of the tables, and of the log.
+        """Replace the tables and the log with the staged snapshot.
 
-        :param version: that the tables have which the parts are of.
-        :param check: called between parts; what it raises ends the installation.
-        :return: whether they are in place. What differs from its digest was wrong
-            before it was sent, or is wrong since: it is dropped, and all else stays as
-            it was.
-        :raises cartnet.replication.storage.journal.Damaged: a part is not what was
-            staged.
+        :param version: the format version of the snapshot's tables.
+        :param check: called between parts, and may raise to cancel the installation.
+        :return: whether the snapshot was installed. One that does not match its digest
+            or the schema is discarded, and nothing else changes.
+        :raises cartnet.replication.storage.journal.Damaged: if a staged part fails its
+            checksum.
         """
         cursor, tables = writer.cursor, writer.tables
         if self._total is None or digest.in_hex(self._total) != expected_digest:
@@ -119,9 +117,9 @@ class Incoming:
         return True
 
     def _fill(self, cursor: Cursor, check: Callable[[], None]) -> None:
-        """Replace the tables' rows.
+        """Replace all rows of the state tables with the staged ones.
 
-        :raises _Unfit: they are of other tables, or break a constraint.
+        :raises _SchemaMismatch: if a row has an unknown table or violates a constraint.
         """
         tables = schema.machine_tables(cursor)
         for table in tables:
@@ -136,8 +134,9 @@ class Incoming:
             if row is None or journal.checksum(part, row[0]) != row[1]:
                 raise journal.Damaged.unlike_its_checksum(f"part {part} of a snapshot")
             for table, rows in _decode(row[0]):
-                # A later release sends its new tables, too: empty, as here, where this
-                # one may follow.
+                # A newer release also sends tables that this one does not know. They
+                # are empty as long as the group is at a version that this release
+                # supports.
                 if rows and table not in tables:
                     raise _Unfit
                 _insert(cursor, table, rows)
@@ -148,10 +147,11 @@ def _insert(cursor: Cursor, table: str, rows: list[Row]) -> None:
         return
     marks = ", ".join("?" * len(rows[0]))
     try:
-        cursor.executemany(f"INSERT INTO {table} VALUES ({marks})", rows)  # noqa: S608 # likewise
+        cursor.executemany(f"INSERT INTO {table} VALUES ({marks})", rows)  # noqa: S608 # the caller checked the name
     except Exception as error:
-        # By PEP 249's names: drivers are chosen when the process starts. The second is
-        # a row of another length than the first one's, the third of the table's.
+        # Compare PEP 249's class names, because the driver is chosen at start-up.
+        # ProgrammingError means rows of unequal length, and "columns" means that the
+        # rows do not have the table's width.
         kind = type(error).__name__
         if kind in ("IntegrityError", "ProgrammingError") or "columns" in str(error):
             raise _Unfit from None

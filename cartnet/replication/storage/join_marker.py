@@ -1,9 +1,9 @@
-"""The mark beside a database whose group has changed its members.
+"""A marker file next to the database of a group whose members have changed.
 
-A configuration may name replicas that are a minority by now, or no members at all.
-With empty files they would found a second group. The mark outlasts a file that is set
-aside: beside it a replica joins a group and founds none. It holds the greatest epoch
-that the replica has heard of.
+An outdated configuration file may list replicas that are now a minority, or no longer
+members. With empty databases they would bootstrap a second group. The marker survives
+the quarantine of its database, and makes the replica join the existing group instead.
+It contains the highest epoch that the replica has seen.
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ _SUFFIX: Final = ".joined"
 
 
 class NotMarked(Exception):
-    """The disk has refused the mark: it is full, read-only, or failing."""
+    """The marker could not be written: the disk is full, read-only or failing."""
 
 
 def mark_of(database: Path) -> Path:
-    """Say where a database's mark is, if it has one."""
+    """Return the path of a database's marker."""
     return database.with_suffix(_SUFFIX)
 
 
 def read(database: Path) -> int | None:
-    """Return the epoch of the mark, None without one; a damaged one still marks."""
+    """Return the marker's epoch: None if there is no marker, 0 if it is damaged."""
     try:
         return int(mark_of(database).read_bytes())
     except FileNotFoundError:
@@ -38,16 +38,17 @@ def read(database: Path) -> int | None:
 
 
 def greatest(folder: Path) -> int:
-    """Return the greatest epoch of all marks in a folder, 0 without any."""
+    """Return the highest epoch among a folder's markers, or 0 if there are none."""
     return max((read(mark) or 0 for mark in folder.glob(f"*{_SUFFIX}")), default=0)
 
 
 def inherit(database: Path) -> None:
-    """Mark a database that is yet to be made, if one of its group beside it is marked.
+    """Mark a new database if another of its group in the same folder is marked.
 
-    It may be that replica under another name: a line without its ``-`` shifts them.
+    It may be the same replica under another name, because omitting a ``-`` from
+    ``replicas =`` shifts the names.
 
-    :raises NotMarked: that cannot be done.
+    :raises MarkerWriteError: if the marker cannot be written.
     """
     stem = database.stem.rstrip(digits)
     marked = {each.stem.rstrip(digits) for each in database.parent.glob(f"*{_SUFFIX}")}
@@ -56,9 +57,9 @@ def inherit(database: Path) -> None:
 
 
 def write(database: Path, epoch: int) -> None:
-    """Put a mark in place, whole and synced.
+    """Write a database's marker atomically and durably.
 
-    :raises NotMarked: that cannot be done.
+    :raises MarkerWriteError: if the marker cannot be written.
     """
     try:
         _write(database, epoch)

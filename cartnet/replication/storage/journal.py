@@ -1,12 +1,11 @@
-"""The replicated log and Raft's hard state as tables, pure over a cursor.
+"""Stores the Raft log and hard state in SQL tables.
 
-A row of the log holds the entries of one term that were appended together: ``idx`` is
-the index of the last, ``command`` has all their commands. Entries are contiguous, and
-their terms never fall. Every row has a checksum, and is held against it when it is
-read.
+A log row holds entries of one term that were appended together. ``idx`` is the index of
+the last of them, and ``command`` holds all their commands. Indexes are contiguous and
+terms never decrease. Every row has a checksum, which is verified when it is read.
 
-Whoever calls holds a transaction; nothing here begins or ends one. Names are those of
-the Raft dissertation (Ongaro, 2014).
+The caller manages the transaction. Section numbers refer to the Raft dissertation
+(Ongaro, 2014).
 """
 
 from __future__ import annotations
@@ -27,10 +26,10 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
 
 NULL_COMMAND: Final = b"null"
-"""The command of a leader's first entry of its term; no machine sees it."""
+"""The command of a no-op entry, which is not passed to the state machine."""
 
 _SEPARATOR: Final = b"\x1e"
-"""Between the commands of a row: no JSON has it (RFC 7464)."""
+"""Separates the commands in a row. It cannot occur in JSON (RFC 7464)."""
 
 INSERT: Final = "INSERT INTO log (idx, term, command, checksum) VALUES (?, ?, ?, ?)"
 
@@ -41,15 +40,15 @@ _CAUSE: Final = (
     " changed it"
 )
 
-# MessagePack tells NULL, integers, text and blobs apart: a flipped bit may make one
-# the other.
+# MessagePack distinguishes NULL, integers, text and blobs, so the checksum also catches
+# a flipped bit that changes a value's type.
 _encode = msgspec.msgpack.Encoder().encode
 
 
 class Damaged(Exception):
-    """What was read back is not what was written: the replica must stop.
+    """The database does not contain what was written, so the replica must stop.
 
-    The message says what it is, and what may have done it.
+    The message names the damaged data and the likely causes.
     """
 
     @classmethod
@@ -72,10 +71,10 @@ def checksum(*values: object) -> int:
 
 @dataclass(frozen=True)
 class State:
-    """The one row beside the log.
+    """The contents of the single row of the ``hard_state`` table.
 
-    :ivar commit_index: known to be committed; it may lag behind the truth.
-    :ivar applied_index: the last entry whose effects are in the machine's tables.
+    :ivar commit_index: an index known to be committed. It may lag the true one.
+    :ivar applied_index: the last entry whose effects are in the state tables.
     """
 
     hard_state: HardState
@@ -84,9 +83,9 @@ class State:
 
 
 def create(cursor: Cursor) -> None:
-    """Make the tables of a fresh file.
+    """Create the tables in a new database.
 
-    Never those of another: a row that is missing there is damage.
+    Never call this on an existing one, where a missing row indicates damage.
     """
     cursor.execute(
         "CREATE TABLE log (idx INTEGER PRIMARY KEY,"
@@ -108,9 +107,9 @@ def create(cursor: Cursor) -> None:
 
 
 def state(cursor: Cursor) -> State:
-    """Read hard state, commit and applied index.
+    """Read the hard state, commit index and applied index.
 
-    :raises Damaged: they are not what was written.
+    :raises Damaged: if the row fails its checksum.
     """
     cursor.execute(
         "SELECT one, term, vote, commit_index, applied_index, checksum FROM hard_state"
@@ -120,7 +119,7 @@ def state(cursor: Cursor) -> State:
 
 
 def save(cursor: Cursor, new: State) -> None:
-    """Keep hard state, commit and applied index."""
+    """Write the hard state, commit index and applied index."""
     assert new.applied_index <= new.commit_index, "only what is committed is applied"
     values = (
         new.hard_state.term,
@@ -136,7 +135,7 @@ def save(cursor: Cursor, new: State) -> None:
 
 
 def _only(cursor: Cursor, table: str) -> tuple[Any, ...]:
-    """Fetch the values of a table's one row, whose last is its checksum."""
+    """Fetch a table's only row, verify its trailing checksum, and return the rest."""
     rows = cursor.fetchall()
     if len(rows) != 1 or checksum(*rows[0][:-1]) != rows[0][-1]:
         raise Damaged.unlike_its_checksum(f"the row of {table}")
@@ -145,16 +144,16 @@ def _only(cursor: Cursor, table: str) -> tuple[Any, ...]:
 
 
 def last(cursor: Cursor) -> tuple[int, int]:
-    """Return index and term of the last entry; the base's where the log is empty."""
+    """Return the index and term of the last entry, or of the base if there is none."""
     cursor.execute("SELECT idx, term FROM log ORDER BY idx DESC LIMIT 1")
     index, term = cursor.fetchone() or base(cursor)
     return index, term
 
 
 def base(cursor: Cursor) -> tuple[int, int]:
-    """Return index and term of the last entry that was compacted away (5.1).
+    """Return the index and term of the last compacted entry (5.1).
 
-    :raises Damaged: they are not what was written.
+    :raises Damaged: if the row fails its checksum.
     """
     cursor.execute("SELECT one, idx, term, checksum FROM log_base")
     _, index, term = _only(cursor, "log_base")
@@ -173,7 +172,10 @@ def compact(cursor: Cursor, through: int) -> None:
 
 
 def replace(cursor: Cursor, last_index: int, last_term: int) -> None:
-    """Begin anew behind a snapshot's last entry; the hard state stays (5.2)."""
+    """Empty the log so that it continues after a snapshot (5.2).
+
+    The term and vote are kept.
+    """
     cursor.execute("DELETE FROM log")
     _set_base(cursor, last_index, last_term)
     save(
@@ -195,13 +197,10 @@ def append(
     commit_index: int,
     end: tuple[int, int] | None = None,
 ) -> None:
-    """Put ``entries`` behind the entry before their first.
+    """Append ``entries``, replacing any conflicting entries at or after them (3.5).
 
-    What stands at their indexes and behind has been contradicted by a leader and is
-    dropped (3.5). ``commit_index`` is the stored one: a committed entry is never
-    dropped.
-
-    :param end: what :func:`last` would read, where the caller knows it.
+    :param commit_index: the stored commit index. Entries up to it must not be replaced.
+    :param end: the result of :func:`last`, if the caller already knows it.
     """
     if not entries:
         return
@@ -227,7 +226,7 @@ def _insert(cursor: Cursor, entries: Sequence[Entry]) -> None:
 
 
 def as_row(entries: Sequence[Entry]) -> tuple[int, int, bytes, int]:
-    """Return what :data:`INSERT` takes for entries of one term."""
+    """Return the parameters of :data:`INSERT` for entries of one term."""
     index, term = entries[-1].index, entries[-1].term
     commands = _SEPARATOR.join([entry.command for entry in entries])
     return index, term, commands, checksum(index, term, commands)
@@ -236,13 +235,13 @@ def as_row(entries: Sequence[Entry]) -> tuple[int, int, bytes, int]:
 def entries(
     cursor: Cursor, first_index: int, last_index: int, bytes_max: int
 ) -> tuple[Entry, ...]:
-    """Read the entries from ``first_index`` to ``last_index``, both included.
+    """Read the entries from ``first_index`` to ``last_index`` inclusive.
 
-    Stops before the commands' sizes sum to more than ``bytes_max``, but never before
-    the first, so that whoever reads on makes progress. Empty where ``first_index`` is
-    compacted away.
+    Reading stops before the commands exceed ``bytes_max``, but always includes the
+    first entry so that the caller makes progress. The result is empty if
+    ``first_index`` has been compacted.
 
-    :raises Damaged: an entry is missing or differs from what was written.
+    :raises Damaged: if an entry is missing or fails its checksum.
     """
     assert first_index >= 1, "indexes count from 1"
     if first_index <= base(cursor)[0]:
@@ -262,9 +261,9 @@ def entries(
 
 
 def tail(cursor: Cursor, entries_max: int, bytes_max: int) -> tuple[Entry, ...]:
-    """Read the newest entries, oldest first, within both bounds.
+    """Read the most recent entries within both limits, oldest first.
 
-    :raises Damaged: an entry differs from what was written.
+    :raises Damaged: if an entry fails its checksum.
     """
     cursor.execute(f"{_ROWS} ORDER BY idx DESC")
     rows = map(_checked, iter(cursor.fetchone, None))
@@ -279,20 +278,19 @@ def tail(cursor: Cursor, entries_max: int, bytes_max: int) -> tuple[Entry, ...]:
 
 
 def unapplied(cursor: Cursor) -> Iterator[Entry]:
-    """Give the entries that the tables do not hold.
+    """Iterate over the entries after the applied index.
 
-    :raises Damaged: an entry differs from what was written.
+    :raises Damaged: if an entry fails its checksum.
     """
     return _from(cursor, state(cursor).applied_index + 1)
 
 
 def term_runs(cursor: Cursor) -> tuple[tuple[int, int], ...]:
-    """Return the first index of every term in the log, with that term.
+    """Return ``(first index, term)`` for each term in the log.
 
-    Reads the whole log, once a start: elections go by its terms, and would by a
-    damaged one.
+    This verifies the whole log once per start, because elections depend on its terms.
 
-    :raises Damaged: an entry is missing or differs from what was written.
+    :raises Damaged: if an entry is missing or fails its checksum.
     """
     index, term = base(cursor)
     runs: list[tuple[int, int]] = []
@@ -309,15 +307,15 @@ def term_runs(cursor: Cursor) -> tuple[tuple[int, int], ...]:
 def term_at(cursor: Cursor, index: int) -> int:
     """Return the term of the entry at ``index``.
 
-    :raises Damaged: it is missing or differs from what was written.
+    :raises Damaged: if the entry is missing or fails its checksum.
     """
     return _row_of(cursor, index)[0].term
 
 
 def unchecked(cursor: Cursor, first_index: int = 0) -> Iterator[tuple[Entry, bool]]:
-    """Give the entries from an index on, each with whether its row fits its checksum.
+    """Yield each entry from ``first_index`` on, and whether its checksum is valid.
 
-    For those who look for damage, and go on behind it.
+    This is for tools that report damage and carry on.
     """
     cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx", (first_index,))
     for index, term, commands, expected in iter(cursor.fetchone, None):
@@ -328,7 +326,7 @@ def unchecked(cursor: Cursor, first_index: int = 0) -> Iterator[tuple[Entry, boo
 
 
 def unchecked_term(cursor: Cursor, index: int) -> int | None:
-    """Return what the log says is the term at ``index``; None without that entry."""
+    """Return the term at ``index`` without verifying it, or None if it is absent."""
     cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx LIMIT 1", (index,))
     entries = [each for row in cursor.fetchall() for each in _split(*row[:-1])]
     return entries[0].term if entries and entries[0].index <= index else None
@@ -341,7 +339,7 @@ def _from(cursor: Cursor, first_index: int) -> Iterator[Entry]:
 
 
 def _row_of(cursor: Cursor, index: int) -> list[Entry]:
-    """Read the entry at ``index``, and those that share its row."""
+    """Read all entries in the row that contains ``index``."""
     cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx LIMIT 1", (index,))
     for row in map(_checked, cursor.fetchall()):
         if row[0].index <= index:
@@ -357,7 +355,7 @@ def _checked(row: Any) -> list[Entry]:
 
 
 def _split(last_index: int, term: int, commands: object) -> list[Entry]:
-    # Damage may make another type of them.
+    # Damage can change the column's type.
     parts = commands.split(_SEPARATOR) if isinstance(commands, bytes) else [b""]
     return [
         Entry(index, term, msgspec.Raw(command))

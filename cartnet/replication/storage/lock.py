@@ -1,4 +1,4 @@
-"""One process a database: a lock file beside it, which dies with its holder."""
+"""A lock file that allows one process per database, and is freed when it exits."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from pathlib import Path
 
 
 class Held(Exception):
-    """Another process, or another replica object of this one, holds the lock.
+    """Another process, or another replica in this process, holds the lock.
 
-    The message is the holder's own line, such as ``pid 12 cluster demo replica s1r0``.
+    The message identifies the holder, as in ``pid 12 cluster demo replica s1r0``.
     """
 
 
 class FileLock:
-    """``flock`` on a file of its own.
+    """An exclusive ``flock`` on a separate lock file.
 
-    Never on the database: closing any descriptor of a file drops all of a process's
-    POSIX locks on it, SQLite's included. The lock file stays behind when released;
-    removing it would let two processes lock two files of one name.
+    The database itself is not used, because closing any descriptor of a file drops all
+    the process's POSIX locks on it, including SQLite's. The lock file is never deleted,
+    since two processes could then lock different files of the same name.
     """
 
     def __init__(self, path: Path) -> None:
@@ -33,10 +33,10 @@ class FileLock:
         return self._descriptor is not None
 
     def acquire(self, line: str) -> None:
-        """Take the lock and leave ``line`` in the file for those who come too late.
+        """Take the lock, and write ``line`` to the file to identify the holder.
 
-        :raises Held: somebody has it; with that holder's line.
-        :raises OSError: the file cannot be made or opened.
+        :raises LockHeldError: if the lock is already held.
+        :raises OSError: if the file cannot be created or opened.
         """
         assert self._descriptor is None, "a lock is taken once"
         flags = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW
@@ -55,7 +55,7 @@ class FileLock:
         self._descriptor = descriptor
 
     def release(self) -> None:
-        """Give the lock up; nothing happens where it is not held."""
+        """Release the lock if it is held."""
         if self._descriptor is not None:
             os.close(self._descriptor)
             self._descriptor = None
@@ -63,13 +63,12 @@ class FileLock:
 
 @contextmanager
 def kept_still(path: Path) -> Iterator[None]:
-    """Keep the holder of the lock ``path`` away meanwhile, without leaving a trace.
+    """Hold a shared lock on ``path``, which keeps its replica from starting.
 
-    Others may do the same at the same time. Where there is no lock file there is
-    nobody to keep away.
+    Nothing is written. If the lock file does not exist, no lock is taken.
 
-    :raises Held: somebody has the lock; with that holder's line.
-    :raises OSError: the file cannot be opened.
+    :raises LockHeldError: if a replica holds the lock.
+    :raises OSError: if the file cannot be opened.
     """
     try:
         descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)

@@ -1,6 +1,7 @@
-"""Whose file it is, and what else it says of itself: the ``meta`` table.
+"""The ``meta`` table: a database's owner, format version and membership.
 
-One of its rows is a checksum over all others.
+Each database has a random storage id (``file_id``). ``founders`` maps each replica to
+the storage id that its group has admitted. One row is a checksum of all the others.
 """
 
 from __future__ import annotations
@@ -24,26 +25,27 @@ if TYPE_CHECKING:
 FORMAT_WITHOUT_CHECKSUMS: Final = "1"
 
 APPLICATION_ID: Final = int.from_bytes(b"cart")
-"""In the head of the file, so that it is known for ours whatever tables it has."""
+"""Stored in the SQLite header, to identify a cartnet database even without tables."""
 
 FILE_ID_BYTES: Final = 16
 
 
 class Replaced(Exception):
-    """Another file has taken this one's place in its group: this is an old copy."""
+    """The group has admitted another database for this replica. This is an old copy."""
 
 
 class StartError(Exception):
-    """A replica cannot start; the message is one line that says what to do."""
+    """A replica cannot start. The message is one line that says what to do."""
 
 
 @dataclass(frozen=True)
 class Owner:
-    """The replica that a file belongs to.
+    """The replica that a database belongs to.
 
-    :ivar members: name and address of every member of the group.
-    :ivar members_hash: the group's own hash over them, which peers compare too.
-    :ivar founds: whether they could found a group: none of its places is vacant.
+    :ivar members: the name and address of every member of the group.
+    :ivar members_hash: the hash of those members, which peers also compare.
+    :ivar can_bootstrap: whether the members may bootstrap a group, which requires that
+        no slot is vacant.
     """
 
     cluster: str
@@ -62,14 +64,14 @@ class Owner:
 
 
 def is_fresh(cursor: Cursor) -> bool:
-    """Whether there is nothing in the file yet."""
+    """Return whether the database is still empty."""
     return not _tables(cursor) and not _is_marked(cursor)
 
 
 def create(cursor: Cursor, owner: Owner, token_bytes: Callable[[int], bytes]) -> None:
-    """Write a fresh file's owner and give it a random id."""
+    """Create the ``meta`` table with the owner and a random storage id."""
     cursor.execute(f"PRAGMA application_id = {APPLICATION_ID}")
-    # Without an index of its own, whose pages could be damaged where the rows are not.
+    # WITHOUT ROWID avoids a separate index, which could be damaged on its own.
     cursor.execute(
         "CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID"
     )
@@ -88,9 +90,9 @@ def create(cursor: Cursor, owner: Owner, token_bytes: Callable[[int], bytes]) ->
 
 
 def read(cursor: Cursor) -> dict[str, str]:
-    """Return every key and value; the table must be there.
+    """Return the contents of the ``meta`` table, which must exist.
 
-    :raises Damaged: they are not what was written.
+    :raises Damaged: if they fail their checksum.
     """
     meta = _unchecked(cursor)
     if meta.pop("checksum", None) != _checksum(meta):
@@ -99,11 +101,11 @@ def read(cursor: Cursor) -> dict[str, str]:
 
 
 def renew(cursor: Cursor, owner: Owner) -> None:
-    """Make a file of an older format one of this release's, which older ones refuse;
-    and note where the members are by now.
+    """Update the stored members, and mark the file with the newest format version.
 
-    Only storage's own tables change. The machine's are the group's affair: an entry of
-    its log changes them (:mod:`cartnet.replication.storage.apply`).
+    Older releases refuse the file afterwards. Only storage's own tables change here.
+    The state machine's are migrated by a log entry
+    (:mod:`cartnet.replication.storage.apply`).
     """
     meta = read(cursor)
     renewed = {
@@ -117,7 +119,7 @@ def renew(cursor: Cursor, owner: Owner) -> None:
 
 
 def save(cursor: Cursor, key: str, value: str) -> None:
-    """Keep ``value`` under ``key``."""
+    """Store ``value`` under ``key``."""
     _write(cursor, {key: value}, {**read(cursor), key: value})
 
 
@@ -127,7 +129,7 @@ def _unchecked(cursor: Cursor) -> dict[str, str]:
 
 
 def _write(cursor: Cursor, changes: dict[str, str], meta: dict[str, str]) -> None:
-    """Write what changes, and the checksum over all there will be."""
+    """Write ``changes``, and the checksum of the resulting table ``meta``."""
     cursor.executemany(
         "INSERT INTO meta (key, value) VALUES (?, ?)"
         " ON CONFLICT (key) DO UPDATE SET value = excluded.value",
@@ -136,21 +138,22 @@ def _write(cursor: Cursor, changes: dict[str, str], meta: dict[str, str]) -> Non
 
 
 def _checksum(meta: dict[str, str]) -> str:
-    # Damage may make other types of them.
+    # Sort by repr, because damage can change the keys' types.
     return str(checksum(*sorted(meta.items(), key=repr)))
 
 
 def founders(meta: dict[str, str]) -> dict[str, str]:
-    """Return the file ids that count, by replica; empty where not yet known."""
+    """Return the admitted storage ids by replica; empty before the bootstrap."""
     found: dict[str, str] = json.loads(meta["founders"])
     return found
 
 
 def save_founders(cursor: Cursor, counted: dict[str, str]) -> None:
-    """Keep the file ids that count.
+    """Store the admitted storage ids.
 
-    :raises Replaced: this file's own did, and does not any more. It must not count
-        again under its id: others may remember later starts on it, from before.
+    :raises StorageReplacedError: if this database was admitted and no longer is. It
+        must not be admitted again under the same id, because peers may remember later
+        starts on it.
     """
     meta = read(cursor)
     own = meta["file_id"]
@@ -162,18 +165,18 @@ def save_founders(cursor: Cursor, counted: dict[str, str]) -> None:
 
 
 def roster(meta: dict[str, str]) -> Roster | None:
-    """Return the last roster that was applied; None where the founders are it."""
+    """Return the last applied cluster configuration, or None if there is none."""
     kept = meta.get("roster")
     return None if kept is None else msgspec.json.decode(kept, type=Roster)
 
 
 def save_roster(cursor: Cursor, applied: Roster) -> None:
-    """Keep a roster, in the transaction in which the tables reach its index."""
+    """Store a configuration, in the transaction that flushes the tables up to it."""
     save(cursor, "roster", msgspec.json.encode(applied).decode())
 
 
 def epoch(meta: dict[str, str]) -> int:
-    """Return the epoch of the last restore or recovery of the file; 0 for none."""
+    """Return the epoch of the last restore or recovery, or 0 if there was none."""
     return int(meta.get("epoch", "0"))
 
 
@@ -182,19 +185,19 @@ def save_epoch(cursor: Cursor, new: int) -> None:
 
 
 def count_start(cursor: Cursor) -> int:
-    """A replica starts on the file: say how often that has been, this time included."""
+    """Increment and return the number of starts on this database."""
     starts = int(read(cursor).get("starts", "0")) + 1
     save(cursor, "starts", str(starts))
     return starts
 
 
 def lives(meta: dict[str, str]) -> dict[str, Life]:
-    """Return the other members' lives, as they were last met."""
+    """Return the last known incarnation of each other member."""
     return _decode_lives(meta.get("lives", "{}"))
 
 
 def save_lives(cursor: Cursor, lives: dict[str, Life]) -> None:
-    """Keep which lives of the other members were met."""
+    """Store the last known incarnation of each other member."""
     save(cursor, "lives", msgspec.json.encode(lives).decode())
 
 
@@ -202,15 +205,15 @@ _decode_lives = msgspec.json.Decoder(dict[str, Life]).decode
 
 
 def admit(cursor: Cursor, name: str, file_id: str) -> None:
-    """Let a replica's new file take the place of the one it was formed with."""
+    """Replace a replica's admitted storage id."""
     save_founders(cursor, {**founders(read(cursor)), name: file_id})
 
 
 def check(cursor: Cursor, owner: Owner, path: str) -> None:
-    """Compare the file with who wants it; a fresh one suits everybody.
+    """Check that the database is empty or belongs to ``owner``.
 
-    :raises StartError: it is something else's, or another replica's.
-    :raises Damaged: it is ours, and not what was written.
+    :raises StartError: if it belongs to another program or replica.
+    :raises Damaged: if it is a cartnet database but is damaged.
     """
     if is_fresh(cursor):
         return
@@ -224,7 +227,7 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
             f"{path} belongs to {_who(*theirs)}, not to {_who(*ours)}: move it away, or"
             " change `data` in the configuration"
         )
-    # A group that has not formed has nothing but addresses to know its members by.
+    # Before the bootstrap, only addresses identify the members.
     if (
         meta["members_hash"] != owner.members_hash
         and owner.founds
@@ -234,9 +237,10 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
 
 
 def check_founders(cursor: Cursor, owner: Owner, path: str) -> None:
-    """Compare the names of the members, for a file that has heard of no change.
+    """Check the configured member names, for a database without a join marker.
 
-    :raises StartError: they differ, and none can have been made without this file.
+    :raises StartError: if they differ from the stored ones, and the group cannot have
+        changed its members without this replica.
     """
     if is_fresh(cursor):
         return
@@ -246,7 +250,7 @@ def check_founders(cursor: Cursor, owner: Owner, path: str) -> None:
         return
     if names == dict(owner.members).keys():
         return
-    # Others can change the members, but not before every member's upgrade.
+    # The others can change the members alone, but only once every member has upgraded.
     if len(names) == 1 or int(meta["format"]) < versions.ROSTERS:
         raise _other_members(path, meta, owner)
 
@@ -261,10 +265,10 @@ def _other_members(path: str, meta: dict[str, str], owner: Owner) -> StartError:
 
 
 def _read_ours(cursor: Cursor, path: str) -> dict[str, str]:
-    """Return ``meta``.
+    """Read ``meta`` after checking that this is a supported cartnet database.
 
-    :raises StartError: it is another program's, or a former release's.
-    :raises Damaged: it is ours, and not what was written.
+    :raises StartError: if it belongs to another program or has an obsolete format.
+    :raises Damaged: if it is a cartnet database but is damaged.
     """
     tables = _tables(cursor)
     if not _is_marked(cursor) and not tables >= {"meta", "log", "hard_state"}:
@@ -295,8 +299,9 @@ def _tables(cursor: Cursor) -> set[str]:
 
 
 def _other_format(path: str, theirs: str, release: str | None) -> StartError:
-    """
-    :param release: that made it; None where it is older than the first.
+    """Return the error for an unsupported format.
+
+    :param release: the release that wrote the file, or None if it predates 0.1.0.
     """
     maker = "the release that made it" if release is None else f"cartnet {release}"
     return StartError(
@@ -310,7 +315,7 @@ def _who(replica: str, group: str, cluster: str) -> str:
 
 
 def _difference(stored: str, owner: Owner) -> str:
-    """Say where two lists of members differ, names first."""
+    """Describe how the stored members differ from the configured ones."""
     theirs: dict[str, str] = dict(json.loads(stored))
     ours = dict(owner.members)
     parts = []

@@ -1,6 +1,6 @@
-"""Brings into memory, after a start, what a shard's next commands are likely to need.
+"""Warms a shard's object cache with recent sessions after a start.
 
-An entry whose objects are missing costs a transaction, and holds up all behind it.
+A cache miss costs a transaction, and delays all later entries.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def newest_sessions(cursor: Cursor) -> list[str]:
-    """Return the sessions to read, the newest last."""
+    """Return the sessions to load, newest last."""
     cursor.execute(
         "SELECT session FROM sessions ORDER BY ends_at DESC LIMIT ?",
         (SESSIONS_READ_AHEAD_MAX,),
@@ -31,12 +31,12 @@ def newest_sessions(cursor: Cursor) -> list[str]:
 
 
 def read_some(writer: Writer, sessions: list[str]) -> None:
-    """Read what goes with the last sessions of a list, and take them out of it."""
+    """Pop some sessions off the list, and load their carts and idempotency keys."""
     tables, rows = writer.tables, 0
     while sessions and rows < ROWS_READ_AHEAD_MAX:
         rows += 1
         if (session := tables.get(Session, sessions.pop())) is not None:
             rows += 1 + len(carts.find(tables, session.username).lines)
             rows += idempotency.read_ahead(tables, session.username)
-    if tables.held > OBJECTS_KEPT_MAX // 2:  # The rest is for those who do come.
+    if tables.held > OBJECTS_KEPT_MAX // 2:  # Leave half the cache for live traffic.
         sessions.clear()

@@ -1,4 +1,4 @@
-"""One file goes on for a group that has lost its majority."""
+"""Recovers a group that has lost its majority, from one surviving database."""
 
 from __future__ import annotations
 
@@ -27,14 +27,14 @@ if TYPE_CHECKING:
 
 
 def rosters(cursor: Cursor) -> tuple[Roster, ...]:
-    """Read the applied roster, if one was, and those behind it in the log."""
+    """Read the applied cluster configuration, if any, and the later ones in the log."""
     applied = owner.roster(owner.read(cursor))
     logged = rosters_in(journal.unapplied(cursor))
     return tuple(logged) if applied is None else (applied, *logged)
 
 
 def latest_roster(cursor: Cursor) -> Roster:
-    """Read the roster that a file goes by: its founders, where it has logged none."""
+    """Read the latest cluster configuration, or else the bootstrap members."""
     if logged := rosters(cursor):
         return logged[-1]
     meta = owner.read(cursor)
@@ -44,11 +44,13 @@ def latest_roster(cursor: Cursor) -> Roster:
 
 
 def behind_gap(last: int, now: int) -> int:
-    """Return an index that no lost log has used, which went on from ``last``.
+    """Return an index beyond any that a lost continuation of the log has used.
 
-    Such a log may have a gap of its own, of which only the clock can tell.
+    The lost log may itself have skipped indexes in a recovery, so the result also
+    depends on the clock.
 
-    :param now: in Unix seconds.
+    :param last: the last known index.
+    :param now: the time in Unix seconds.
     """
     return max(last + ENTRIES_LOST_MAX, now * ENTRIES_A_SECOND_MAX)
 
@@ -61,18 +63,18 @@ def take_over(
     places: int = 0,
     last: int = 0,
 ) -> Roster:
-    """Apply a file's whole log, and make its replica the only voter of a new epoch.
+    """Apply the whole log, and make this replica the only voter of a new epoch.
 
-    The other members become learners. The log goes on behind a gap, as after a
-    snapshot: orders are named by indexes, and others remember those that are lost. The
-    caller holds a transaction, and syncs it.
+    The other members become learners. The log continues after a gap, as after a
+    snapshot, because order ids contain log indexes and other groups remember the lost
+    ones. The caller manages and syncs the transaction.
 
-    :param now_ms: Unix time: of two recoveries the later has the greater epoch.
-    :param members: addresses by name,
-    :param places: how many names were given, and
-    :param last: the highest index that was used, as far as other files or the
-        configuration know more than this file.
-    :raises StartError: the group cannot go on from this file.
+    :param now_ms: Unix time in milliseconds, which gives a later recovery a higher
+        epoch.
+    :param members: further addresses by name, from other files or the configuration.
+    :param slot_count: the most replica names known to have been assigned.
+    :param last: the highest index known to have been used.
+    :raises StartError: if the group cannot be recovered from this database.
     """
     meta, state = owner.read(cursor), journal.state(cursor)
     name, latest = meta["replica"], latest_roster(cursor)

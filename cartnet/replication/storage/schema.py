@@ -1,8 +1,7 @@
-"""Which tables there are, and their definitions, kept beside them.
+"""Detects damage to table definitions by comparing them with a stored copy.
 
-A byte that changes there is damage. SQLite checks no page: where a damaged one is the
-schema's, queries fail for want of a column, or a table seems to be missing and is made
-anew, empty.
+SQLite has no page checksums. With a damaged schema page, queries would fail on a
+missing column, or a table would appear to be missing and be recreated empty.
 """
 
 from __future__ import annotations
@@ -20,16 +19,16 @@ if TYPE_CHECKING:
 OWN_TABLES: Final = frozenset(
     {"meta", "log", "log_base", "hard_state", "incoming", "digest", "digests"}
 )
-"""Storage's tables; every other one is the machine's."""
+"""Storage's own tables. All others belong to the state machine."""
 
 DISPENSABLE: Final = frozenset({"digest", "digests"})
-"""Tables that an operator may drop to repair a group: they are counted anew."""
+"""Tables that an operator may drop to repair a group. They are then recomputed."""
 
 _decode = msgspec.json.Decoder(dict[str, str]).decode
 
 
 def machine_tables(cursor: Cursor) -> list[str]:
-    """The names of the machine's tables."""
+    """Return the names of the state machine's tables."""
     cursor.execute(
         "SELECT name FROM sqlite_master WHERE type = 'table'"
         " AND name NOT LIKE 'sqlite~_%' ESCAPE '~' ORDER BY name"
@@ -38,9 +37,9 @@ def machine_tables(cursor: Cursor) -> list[str]:
 
 
 def check(cursor: Cursor) -> None:
-    """Hold the tables' definitions against those that were kept.
+    """Compare the table definitions with the stored copy.
 
-    :raises Damaged: one is another, missing, or too many.
+    :raises Damaged: if a table is different, missing or unexpected.
     """
     kept, found = _decode(owner.read(cursor)["schema"]), _tables(cursor)
     for table in DISPENSABLE - found.keys():
@@ -51,7 +50,7 @@ def check(cursor: Cursor) -> None:
 
 
 def keep(cursor: Cursor) -> None:
-    """Keep the definitions as they are now, once all tables are made or changed."""
+    """Store the current definitions. Call this after creating or altering tables."""
     owner.save(cursor, "schema", msgspec.json.encode(_tables(cursor)).decode())
 
 

@@ -1,7 +1,7 @@
-"""The machine's tables as rows, copied out at one index.
+"""Takes a snapshot of the state machine's tables at the applied index.
 
-A snapshot is state, never identity: term, vote and file id stay whose they are (5.2).
-Rows are JSON, so that they fit the wire and any engine that speaks SQL.
+A snapshot contains no identity: the receiver keeps its own term, vote and storage id
+(5.2). Rows are JSON, which suits both the wire protocol and any SQL engine.
 """
 
 from __future__ import annotations
@@ -28,17 +28,17 @@ if TYPE_CHECKING:
     from cartnet.replication.raft.messages import Roster
 
 Rows = list[tuple[str, list[Row]]]
-"""Rows of some tables, each table's under its name."""
+"""Pairs of a table's name and some of its rows."""
 
 
 @dataclass
 class Snapshot:
-    """The tables after one index, in parts; close it when it is not needed any more.
+    """The tables at one index, split into parts. Close it after use.
 
-    :ivar founders: the file ids that counted then, by replica name.
-    :ivar digest: of the tables.
-    :ivar version: that the tables have.
-    :ivar roster: the last one that was applied then, if any.
+    :ivar founders: the admitted storage ids, by replica name.
+    :ivar digest: the digest of the tables.
+    :ivar version: the tables' format version.
+    :ivar configuration: the last applied cluster configuration, if any.
     """
 
     last_index: int
@@ -51,7 +51,7 @@ class Snapshot:
     _ends: list[int]
 
     def __post_init__(self) -> None:
-        # Whoever was to get it may have been killed meanwhile.
+        # Also close on garbage collection, since the caller may have been killed.
         finalize(self, self._file.close)
 
     @property
@@ -59,7 +59,7 @@ class Snapshot:
         return len(self._ends)
 
     def part(self, number: int) -> bytes:
-        """The rows of a part, as JSON."""
+        """Return the rows of one part, as JSON."""
         start = self._ends[number - 1] if number else 0
         self._file.seek(start)
         return self._file.read(self._ends[number] - start)
@@ -69,7 +69,7 @@ class Snapshot:
 
 
 def take(cursor: Cursor) -> Snapshot:
-    """Copy the tables out; in one read transaction, since it takes many statements."""
+    """Take a snapshot. The caller must hold a read transaction."""
     state = journal.state(cursor)
     last_index = state.applied_index
     base_index, base_term = journal.base(cursor)
@@ -85,7 +85,7 @@ def take(cursor: Cursor) -> Snapshot:
         for part in _parts(cursor):
             file.write(msgspec.json.encode(part))
             ends.append(file.tell())
-        file.flush()  # A full disk is to be heard of here, not where it is sent.
+        file.flush()  # Report a full disk now, not during sending.
     except BaseException:
         file.close()
         raise
@@ -102,7 +102,7 @@ def take(cursor: Cursor) -> Snapshot:
 
 
 def _parts(cursor: Cursor) -> Iterator[Rows]:
-    """All rows, in parts that fit a line; at least one part."""
+    """Yield all rows in at least one part, each small enough for one message."""
     part: Rows = []
     room = SNAPSHOT_PART_BYTES_MAX
     for table in schema.machine_tables(cursor):

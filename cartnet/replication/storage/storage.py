@@ -1,9 +1,8 @@
-"""A replica's disk: claimed, opened, written in whole transactions, closed or crashed.
+"""The interface to a replica's database: open, write, read, close and crash.
 
-One connection writes and one reads, each in a thread of its own, behind the
-:class:`~cartnet.base.environment.Disk` that is handed in. Everything but
-:meth:`Storage.claim` goes through its workers, so the same class runs on a simulated
-disk.
+One connection writes and one reads, each in its own thread. Except in
+:meth:`Storage.claim`, they go through the injected
+:class:`~cartnet.base.environment.Disk`, so the same class runs in the simulator.
 """
 
 from __future__ import annotations
@@ -86,21 +85,21 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Recovered:
-    """What a file held when it was opened.
+    """The state that a database held when it was opened.
 
-    :ivar base_index: entries through it are compacted away.
-    :ivar term_runs: the first index of every term in the log, with that term.
-    :ivar tail: the newest entries, oldest first, within the cache's bounds.
-    :ivar commit_index: known to be committed, at least ``applied_index``.
-    :ivar file_id: random, made with the file: a replaced file is another one.
-    :ivar starts: how often a replica has started on it, this time included.
-    :ivar lives: of the other members, as they were last met.
-    :ivar founders: file ids of the group's first members by name; empty before.
-    :ivar group_id: the group's founding id; None before its first command is applied.
-    :ivar version: of the machine's tables.
-    :ivar rosters: the applied one, if one was, and those behind it in the log.
-    :ivar epoch: of the restore or recovery that it goes on from; 0 for none.
-    :ivar mark: the epoch of the mark beside it, None without one.
+    :ivar base_index: the last compacted index.
+    :ivar term_runs: ``(first index, term)`` for each term in the log.
+    :ivar tail: the most recent entries that fit in the cache, oldest first.
+    :ivar commit_index: an index known to be committed; at least ``applied_index``.
+    :ivar file_id: the random storage id, chosen when the database was created.
+    :ivar starts: the number of starts on this database, including this one.
+    :ivar incarnations: the last known incarnation of each other member.
+    :ivar founders: the admitted storage ids by replica; empty before the bootstrap.
+    :ivar group_id: the group's original id; None until its first command is applied.
+    :ivar version: the format version of the state tables.
+    :ivar configurations: the applied cluster configuration, if any, and later ones.
+    :ivar epoch: the epoch of the last restore or recovery, or 0.
+    :ivar marker_epoch: the epoch in the join marker, or None if there is no marker.
     """
 
     hard_state: HardState
@@ -123,26 +122,28 @@ class Recovered:
 
 
 def _undecodable(reason: Failure) -> NoReturn:
-    """Call damage what a first statement meets: a definition that is no text, which
-    SQLite quotes, and Python cannot decode."""
+    """Convert a ``UnicodeDecodeError`` to :class:`Damaged`.
+
+    It occurs when an SQLite error quotes a table definition that is not valid text.
+    """
     reason.trap(UnicodeDecodeError)
     raise Damaged("a definition is no text") from None
 
 
 class Closed(Exception):
-    """The storage has been closed: no more reads and writes."""
+    """The storage is closed and accepts no more reads or writes."""
 
 
 class Storage:
-    """One replica's file.
+    """One replica's database.
 
-    The order is :meth:`claim` (where there is a real file system), :meth:`open`, any
-    number of reads and writes, then :meth:`close` or :meth:`crash`, after which
-    another Storage may open the file.
+    Call :meth:`claim` (on a real file system), then :meth:`open`, then any reads and
+    writes, and finally :meth:`close` or :meth:`crash`. After that another ``Storage``
+    may open the file.
 
-    :ivar flushed_index: the tables hold what was applied through it.
-    :ivar unchecked: it was opened without a look at its rows, and no recount has found
-        them right since.
+    :ivar flushed_index: the last index whose effects are in the tables.
+    :ivar is_unverified: whether the tables have not been scrubbed since they were
+        opened.
     """
 
     def __init__(
@@ -154,10 +155,10 @@ class Storage:
         token_bytes: Callable[[int], bytes],
         checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
     ) -> None:
-        """Touch nothing yet.
+        """Prepare the storage without touching the disk.
 
-        :param token_bytes: chance, for the id of a fresh file.
-        :param checked_first_bytes: a file that holds more is opened unchecked.
+        :param token_bytes: the source of a new database's storage id.
+        :param startup_scrub_bytes: a larger database is opened without a scrub.
         """
         self._checked_first_bytes = checked_first_bytes
         self._path = path
@@ -168,11 +169,14 @@ class Storage:
         self._fence = Fence()
         self._behind = Writer()
         self.flushed_index = 0
-        # How many writes in hand use the machine's objects; the reactor may not then.
+        # The pending writes that use the object cache. The reactor thread must not use
+        # it meanwhile.
         self._taking = 0
-        # How many keep lives or founders; nothing may be answered ahead of these.
+        # The pending writes of incarnations or storage ids. No entry may be applied,
+        # and so answered, before they are durable.
         self._promising = 0
-        # Applied, but in no write yet; and the last one that went ahead of its own.
+        # Entries that are applied but not yet in any write, and the last index that was
+        # logged early for a flush.
         self._unlogged: list[Entry] = []
         self._logged_index = 0
         self._cut: tuple[Flush, Deferred[Written]] | None = None
@@ -189,20 +193,20 @@ class Storage:
         self._waiting_for_end: list[Deferred[None]] = []
 
     def claim(self) -> None:
-        """Make the folder, lock the file for this process, and look whose it is.
+        """Create the folder, lock the database and check its owner.
 
-        Blocks for a moment; meant for before the reactor runs.
+        This blocks briefly, so call it before the reactor starts.
 
-        :raises StartError: the replica cannot start; one line says what to do.
+        :raises StartError: if the replica cannot start.
         """
         assert self._lock is None, "a file is claimed once"
         self._lock = claims.claim(self._path, self._owner)
 
     def open(self) -> Deferred[Recovered]:
-        """Open or make the file and read what a replica needs to go on.
+        """Open or create the database, and read the replica's state.
 
-        Fails with :class:`StartError` where the file is another's, and with
-        :class:`Damaged` where anything in it is not what was written.
+        Fails with :class:`StartError` if the database has another owner, and with
+        :class:`Damaged` if it is damaged.
         """
         assert self._writer is None, "a storage is opened once"
         if self._ending:
@@ -213,10 +217,10 @@ class Storage:
         return recovered.addCallback(self._open_reader)
 
     def write(self, write: Write) -> Deferred[Written]:
-        """Commit one Ready in one transaction, and apply what is committed.
+        """Commit one Ready in one transaction, and apply the committed entries.
 
-        Writes commit in the order in which they are asked for. A failed one fails its
-        Deferred and all later ones; the file then holds the state before it.
+        Writes commit in the order in which they are requested. If one fails, all later
+        ones fail too, and the database keeps the state from before it.
         """
         if self._ending:
             return self._refuse()
@@ -237,7 +241,7 @@ class Storage:
             if (logged := self._logged_index - write.entries[0].index + 1) > 0:
                 write = replace(write, entries=write.entries[logged:])
         elif self._unlogged:
-            # In the file the tables are never ahead of the log.
+            # On disk, the tables must never be ahead of the log.
             write = replace(write, entries=tuple(self._unlogged), sync=True)
             self._logged_index = write.entries[-1].index
         self._unlogged.clear()
@@ -260,9 +264,10 @@ class Storage:
         return written
 
     def cut(self) -> Deferred[Written]:
-        """Put aside what the tables lack as of now; fire once they hold it.
+        """Capture the unflushed changes now, and fire once they are written.
 
-        It is written by :meth:`write_cut`, or ahead of whatever needs the tables.
+        They are written by :meth:`write_captured`, or before anything that needs the
+        tables.
         """
         assert not self._taking, "the objects are the reactor's"
         self.write_cut()
@@ -271,14 +276,13 @@ class Storage:
         return written
 
     def write_cut(self) -> None:
-        """Have the tables hold what was :meth:`cut`, if anything waits."""
+        """Write the changes from :meth:`capture_flush`, if any are waiting."""
         if self._cut is not None:
             (flush, written), self._cut = self._cut, None
             self._perform(Write(sync=False, flush=True), flush).chainDeferred(written)
 
     def mark(self, epoch: int) -> Deferred[None]:
-        """Have a mark (:mod:`~cartnet.replication.storage.join_marker`), ahead of all
-        later writes."""
+        """Write the join marker before all later writes, unless it has this epoch."""
         if self._mark is not None and self._mark >= epoch:
             return succeed(None)
         self._mark = epoch
@@ -291,19 +295,19 @@ class Storage:
     def apply(
         self, entries: Sequence[Entry], written_index: int
     ) -> tuple[Applied, ...]:
-        """Apply the next entries here and now, as far as memory is enough for them.
+        """Apply entries in the reactor thread until one misses the cache.
 
-        Those that are left need a :meth:`write`. While one uses the objects, all are.
+        The rest need a :meth:`write`. Nothing is applied while a write uses the cache.
 
-        :param written_index: the last entry that has been in a write. The next write
-            with entries has to bring all that are applied behind it.
+        :param written_index: the last index that has been passed to :meth:`write`. The
+            next write with entries must include all applied entries after it.
         """
         if self._taking or self._promising or self._ending:
             return ()
         try:
             applied = apply(self._behind, entries, self._machine)
         except BaseException:
-            self._fence.close()  # The objects may have half of an entry.
+            self._fence.close()  # The cache may hold a half-applied entry.
             raise
         if applied and applied[-1].index > written_index:
             logged = max(0, written_index - applied[0].index + 1)
@@ -312,16 +316,16 @@ class Storage:
 
     @property
     def owes_digest(self) -> bool:
-        """Whether the tables have to be cut or flushed before more is applied."""
+        """Whether a flush must record the digest before more entries are applied."""
         return self._behind.owes_digest
 
     @property
     def flushed(self) -> bool:
-        """Whether the tables hold all that was applied."""
+        """Whether the tables contain all applied entries."""
         return self.flushed_index == self._behind.applied_index
 
     def flush(self) -> Deferred[Written]:
-        """Have the tables hold all that is applied: they follow behind."""
+        """Write all applied changes to the tables."""
         return self.write(Write(sync=False, flush=True))
 
     def _write(self, interaction: Callable[[Writer], T], *, sync: bool) -> Deferred[T]:
@@ -333,7 +337,7 @@ class Storage:
     def _write_tables(
         self, interaction: Callable[[Writer], T], *, sync: bool
     ) -> Deferred[T]:
-        """Run what uses the machine's objects: they are the writer's meanwhile."""
+        """Run a transaction that has exclusive use of the object cache."""
 
         def done(result: T | Failure) -> T | Failure:
             self._taking -= 1
@@ -345,26 +349,25 @@ class Storage:
 
     @property
     def may_read_ahead(self) -> bool:
-        """Whether there is more to :meth:`read_ahead`, and nobody uses the objects."""
+        """Whether :meth:`read_ahead` has work left and the cache is free."""
         return bool(self._unread) and not self._taking
 
     def read_ahead(self) -> Deferred[None]:
-        """Bring some of the objects into memory that are likely to be needed."""
+        """Load the next batch of recent sessions into the cache."""
         return self._write_tables(partial(read_some, sessions=self._unread), sync=False)
 
     def glance(self, query: Callable[[Tables], T]) -> T:
-        """Run a query here and now, over what the writer has in memory.
+        """Run a query synchronously on the object cache.
 
-        :raises NotInMemory: that does not answer it: read it.
+        :raises NotInMemory: on a cache miss. Use :meth:`read_objects` then.
         """
         return self._behind.glance(query)
 
     def read(self, query: Callable[[Cursor], T]) -> Deferred[T]:
-        """Run a query over one moment of the file, beside the writer.
+        """Run a query in one transaction on the reader connection.
 
-        It sees of what was applied as much as was flushed. Cancelling the Deferred
-        forgets the answer; the query itself goes on. Once a write has failed, nothing
-        is heard of it.
+        It sees only flushed changes. Cancelling the Deferred discards the result but
+        does not stop the query. After a write has failed, the Deferred never fires.
         """
         if self._ending:
             return self._refuse()
@@ -374,11 +377,11 @@ class Storage:
     def read_objects(
         self, query: Callable[[Tables], T], failed: Callable[[Failure], object]
     ) -> Deferred[T]:
-        """Run a query over all that is applied by now, beside the writer.
+        """Flush the applied state, then run a query on the reader connection.
 
-        The objects that it reads stay in memory, for a :meth:`glance` the next time.
+        The objects that it reads are cached for :meth:`read_cached`.
 
-        :param failed: told if the tables cannot be written first.
+        :param on_flush_error: called if the flush fails.
         """
         objects = self._behind.objects
         generation = None if self._taking else objects.generation
@@ -399,9 +402,9 @@ class Storage:
     def read_entries(
         self, first_index: int, last_index: int, bytes_max: int
     ) -> Deferred[tuple[Entry, ...]]:
-        """Read log entries, both ends included: as many as fit, at least the first.
+        """Read an inclusive range of entries: as many as fit, but at least one.
 
-        Fails with :class:`Damaged` where one is missing or not what was written.
+        Fails with :class:`Damaged` if an entry is missing or fails its checksum.
         """
         return self.read(
             partial(
@@ -413,7 +416,7 @@ class Storage:
         )
 
     def file_bytes(self) -> int:
-        """Return the size of the file with its write-ahead log; 0 where it has none."""
+        """Return the size of the database and its WAL, or 0 if they do not exist."""
         return sum(
             path.stat().st_size
             for path in (self._path, self._path.with_name(f"{self._path.name}-wal"))
@@ -421,15 +424,15 @@ class Storage:
         )
 
     def snapshot(self) -> Deferred[Snapshot]:
-        """Copy the machine's tables out as they are, beside writers and readers."""
+        """Take a snapshot of the flushed tables, without blocking reads or writes."""
         return self._pass(snapshot.take)
 
     def recount(self) -> Deferred[Comparison]:
-        """Hold the tables, as they are on the disk, against their digest.
+        """Verify the tables on disk against their digest.
 
-        Beside writers and readers, and ended by :meth:`close`, since it takes seconds
-        for a million rows. The connection is a fresh one: it has no pages in memory,
-        which might be right where those on the disk are not.
+        This takes seconds per million rows, so it runs alongside reads and writes, and
+        :meth:`close` cancels it. It uses a new connection, because cached pages could
+        hide damage on disk.
         """
 
         def check() -> None:
@@ -444,7 +447,7 @@ class Storage:
         return self._pass(partial(digest.compare, check=check)).addCallback(recounted)
 
     def examine(self) -> Deferred[Comparison]:
-        """Recount for a replica that has failed: also behind a write that has."""
+        """Scrub the tables even if a write has failed and closed the fence."""
 
         def check() -> None:
             if self._ending:
@@ -453,7 +456,7 @@ class Storage:
         return self._pass(partial(digest.compare, check=check), Fence())
 
     def _check_goes_on(self) -> None:
-        """:raises Closed, Fenced: nobody waits any more for what takes long."""
+        """Cancel a long job by raising if the storage is fenced or closing."""
         self._fence.check()
         if self._ending:
             raise Closed
@@ -461,7 +464,7 @@ class Storage:
     def _pass(
         self, query: Callable[[Cursor], T], fence: Fence | None = None
     ) -> Deferred[T]:
-        """Run a long query on a connection, and in a thread, of its own."""
+        """Run a long query on its own connection and thread."""
         if self._ending:
             return self._refuse()
         worker = self._disk.open(self._path, read_only=True)
@@ -469,7 +472,7 @@ class Storage:
 
         def passed(result: T | Failure) -> Any:
             if worker not in self._passing:
-                return result  # The storage is being closed, and this worker with it.
+                return result  # The storage is closing, and closes this worker too.
             self._passing.remove(worker)
             return worker.close().addCallback(lambda _: result)
 
@@ -477,7 +480,7 @@ class Storage:
         return passing.addErrback(_undecodable).addBoth(passed)
 
     def stage(self, part: int, rows: bytes) -> Deferred[None]:
-        """Keep a part of a snapshot that has come; part 0 forgets all before."""
+        """Store a received snapshot part. Part 0 discards all earlier parts."""
 
         stage = partial(self._incoming.stage, part=part, rows=rows)
         return self._write(stage, sync=False)
@@ -491,12 +494,12 @@ class Storage:
         version: int,
         roster: Roster | None = None,
     ) -> Deferred[bool]:
-        """Put the parts that have come in place of tables and log; synced.
+        """Durably replace the tables and the log with the staged snapshot.
 
-        Ended by :meth:`close`, since it takes seconds for a million rows.
+        This takes seconds per million rows, so :meth:`close` cancels it.
 
-        :return: whether that was done. Where the rows differ from their digest, the
-            parts are dropped, and the file stays as it was: it is not the damaged one.
+        :return: whether the snapshot was installed. One that does not match its digest
+            is discarded, and the database is unchanged.
         """
         install = partial(
             self._incoming.install,
@@ -508,7 +511,8 @@ class Storage:
             roster=roster,
             check=self._check_goes_on,
         )
-        # In a transaction of its own: what an unsound snapshot does is taken back.
+        # Flush in a separate transaction, because an invalid snapshot rolls its own
+        # back.
         flushed = self.flush()
         if roster is not None:
             flushed.addCallback(lambda _: self.mark(0))
@@ -522,21 +526,21 @@ class Storage:
         return done
 
     def close(self) -> Deferred[None]:
-        """Finish what is in hand, close the file, give the lock back, then fire.
+        """Finish pending work, close the database and release the lock.
 
-        Reads and writes asked for later fail with :class:`Closed`.
+        Later reads and writes fail with :class:`StorageClosedError`.
         """
         if self._reader is not None and not self._ending:
-            # In vain where a write has failed before.
+            # This fails harmlessly if an earlier write has failed.
             self.flush().addErrback(lambda _: None)
         return self._end()
 
     def crash(self) -> Deferred[None]:
-        """Stop as a killed process does.
+        """Stop as if the process had been killed.
 
-        No transaction reaches COMMIT after this returns; one whose COMMIT has begun
-        may end either way, as under a real kill. What is pending or asked for later
-        never hears. Fires once threads and connections are gone and the lock is free.
+        No transaction starts to commit after this returns. One that is already
+        committing may or may not succeed. Pending and later operations never fire. The
+        result fires once the threads and connections are gone and the lock is free.
         """
         self._crashed = True
         self._fence.close()
@@ -547,11 +551,12 @@ class Storage:
         return self._end()
 
     def set_aside(self) -> Path:
-        """Move the closed file away, so that a new one takes its place; say where to.
+        """Rename the closed database so that a new one can be created.
 
-        It is kept: an operator may want to know what has become of it. The database
-        goes first: without its write-ahead log it would be a sound older copy. A log
-        that a kill leaves behind is nobody's: SQLite drops it with the next database.
+        The old one is kept for the operator, and its new path is returned. The database
+        is renamed before its WAL, because without the WAL it would pass for a valid
+        older copy. If a crash leaves the WAL behind, SQLite discards it with the next
+        database.
         """
         assert self._ended, "crashed or closed first"
         for number in count(1):
@@ -600,7 +605,8 @@ class Storage:
         if last_index < commit_index:
             raise Damaged(f"{self._path}: committed entries are missing from the log")
         if state.applied_index < base_index or state.hard_state.term < last_term:
-            # Each row has its checksum, but pages may be of different times.
+            # Each row passes its checksum, but a lost write can leave pages of
+            # different ages.
             raise Damaged(f"{self._path}: the row of hard_state is older than the log")
         return Recovered(
             hard_state=state.hard_state,
@@ -630,7 +636,7 @@ class Storage:
         return recovered
 
     def _run(self, worker: Worker, job: Job[T]) -> Deferred[T]:
-        """Run a job for somebody who may have gone when it ends, or been killed."""
+        """Run a job, dropping its result after a cancellation or a crash."""
         heard: Deferred[T] = Deferred()
 
         def done(result: T | Failure) -> None:
@@ -640,8 +646,8 @@ class Storage:
                 heard.callback(result)
             elif not (isinstance(job, ReaderJob) and result.check(Fenced)):
                 heard.errback(result)
-            # Else a write has failed, and will say why, which ends the replica. A read
-            # behind it may be over first, and knows less: was it the sync?
+            # Otherwise a write has failed, and its error will stop the replica. Drop
+            # this read's error, which could arrive first and would hide the cause.
 
         worker.run(job).addBoth(done)
         return heard
@@ -660,8 +666,8 @@ class Storage:
         return waiting
 
     async def _close_workers(self) -> None:
-        # The reader first: the last connection of a file to go copies its WAL, and a
-        # read-only one cannot.
+        # Close the readers first. The last connection checkpoints the WAL, which a
+        # read-only one cannot do.
         try:
             while self._passing:
                 await self._passing.pop().close()

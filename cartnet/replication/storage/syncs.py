@@ -1,9 +1,10 @@
-"""Syncs that have failed, of which SQLite says less than the system does.
+"""Detects failed fsync calls, which SQLite does not report reliably.
 
-Once a sync has failed, what was written since the one before may be lost, while every
-reader still finds it in memory, SQLite's own recovery included. SQLite reports that as
-the same ``disk I/O error`` as a write that was refused, and says nothing where the sync
-was a checkpoint's. The system tells each descriptor of a file once: here is one more.
+After a failed fsync, data may be lost from disk although readers, including SQLite's
+recovery, still find it in the page cache. SQLite reports this as the same ``disk I/O
+error`` as a failed write, and not at all during a checkpoint. The kernel reports the
+failure once to each open descriptor, so this module keeps its own descriptor of the
+WAL.
 """
 
 from __future__ import annotations
@@ -13,15 +14,15 @@ from pathlib import Path
 from typing import Final
 
 TRANSACTIONS_UNCHECKED_MAX: Final = 100
-"""After so many that went well it is asked whether a checkpoint's sync has failed."""
+"""The number of successful transactions between checks for a failed checkpoint sync."""
 
 
 class SyncFailed(Exception):
-    """Nobody knows what is on the disk, whatever is read from the file."""
+    """An fsync has failed, so the data on disk may differ from what reads return."""
 
 
 class SyncWatch:
-    """Watches over a database's write-ahead log, in its writer's thread."""
+    """Checks a database's WAL for failed syncs. It runs in the writer thread."""
 
     def __init__(self, wal: Path) -> None:
         self._wal = wal
@@ -29,11 +30,11 @@ class SyncWatch:
         self._unchecked = 0
 
     def committed(self) -> None:
-        """A transaction went well.
+        """Count a successful transaction, and check the WAL periodically.
 
-        :raises SyncFailed: one before it did not.
+        :raises SyncFailed: if an earlier sync has failed.
         """
-        # SQLite makes it for the first transaction, and keeps it to the end.
+        # SQLite creates the WAL in the first transaction and keeps it until it closes.
         if self._descriptor is None and self._wal.exists():
             self._descriptor = os.open(self._wal, os.O_RDONLY | os.O_CLOEXEC)
         self._unchecked += 1
@@ -41,9 +42,9 @@ class SyncWatch:
             self.check()
 
     def check(self) -> None:
-        """See that all that was written is on the disk.
+        """Sync the WAL now.
 
-        :raises SyncFailed: a sync has failed since this was last asked.
+        :raises SyncFailed: if any sync has failed since the last check.
         """
         self._unchecked = 0
         if self._descriptor is not None:
@@ -53,7 +54,7 @@ class SyncWatch:
                 raise SyncFailed(f"a sync has failed: {error.strerror}") from None
 
     def close(self) -> None:
-        """Let go of the log."""
+        """Close the descriptor of the WAL."""
         if self._descriptor is not None:
             os.close(self._descriptor)
             self._descriptor = None

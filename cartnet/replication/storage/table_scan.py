@@ -1,9 +1,9 @@
-"""All rows of a table, some hundred in one step.
+"""Reads all rows of a table in chunks, without contending for the GIL.
 
-A driver gives the interpreter up for each row that it fetches, and beside a busy
-reactor both then wait to have it back. So SQLite packs each column of a chunk into one
-JSON array, which tells integers, text and null apart. Machines write nothing else: a
-chunk with anything else is fetched row by row, and so comes as it is.
+The driver releases the GIL for each row that it fetches, which is slow next to a busy
+reactor. SQLite therefore packs each column of a chunk into one JSON array. That
+preserves integers, text and null, the only types that state machines write. A chunk
+with any other type is fetched row by row.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ _decode = msgspec.json.Decoder(list[int | str | None]).decode
 
 
 def chunks(cursor: Cursor, table: str) -> Iterator[list[Row]]:
-    """Read the rows themselves, never an index's copy; run it in a transaction."""
+    """Yield a table's rows in chunks, bypassing indexes. Run it in a transaction."""
     table = _quoted(table)
     cursor.execute(f"PRAGMA table_info({table})")
     names = [_quoted(row[1]) for row in cursor.fetchall()]
-    # Only a table WITHOUT ROWID is an index as well, by its primary key.
+    # index_info returns a table's primary key only if it is WITHOUT ROWID.
     cursor.execute(f"PRAGMA index_info({table})")
     key = [_quoted(row[2]) for row in cursor.fetchall()] or ["rowid"]
     wanted = list(dict.fromkeys(names + key))
@@ -45,24 +45,24 @@ def chunks(cursor: Cursor, table: str) -> Iterator[list[Row]]:
         if len(columns[0]) < SCAN_ROWS_AT_ONCE:
             return
         last = [columns[wanted.index(name)][-1] for name in key]
-        # The first finds the place. The second is asked of each row: keys that damage
-        # has put out of order must not lead in a circle.
+        # The first condition seeks to the key. The second is checked on every row, so
+        # that keys that damage has put out of order cannot cause an endless loop.
         where = f"WHERE ({order}) > ({marks}) AND +(({order}) > ({marks}))"
 
 
 def _columns(
     cursor: Cursor, names: list[str], source: str, parameters: list[object]
 ) -> Sequence[Sequence[object]]:
-    """Read some rows, as their columns; none where there is no row."""
+    """Read one chunk as a list of columns, which is empty if there are no rows."""
     select = f"SELECT {', '.join(f'{name} AS {name}' for name in names)} FROM {source}"  # noqa: S608 (names from the schema, quoted)
-    # SQLite would take a blob, which is greater than all else, for binary JSON. A
-    # fraction stands in for it, which is not decoded.
+    # SQLite would interpret a blob as JSONB. Blobs sort after all other values, so
+    # replace them with a fraction, which fails to decode and triggers the fallback.
     arrays = ", ".join(
         f"CAST(json_group_array(CASE WHEN +{name} >= x'' THEN 0.5 ELSE {name} END)"
         " AS BLOB)"
         for name in names
     )
-    cursor.execute(f"SELECT {arrays} FROM ({select})", parameters)  # noqa: S608 (likewise)
+    cursor.execute(f"SELECT {arrays} FROM ({select})", parameters)  # noqa: S608 (quoted names)
     try:
         columns = [_decode(array) for array in cursor.fetchone()]
     except (msgspec.DecodeError, UnicodeDecodeError):

@@ -1,11 +1,10 @@
-"""What one commit holds: log rows, hard state and, now and then, the machine's tables.
+"""The transactions that write log entries, hard state and the state tables.
 
-What is committed is applied to objects in memory. The tables follow behind, in one
-transaction with the index up to which they have done so: from there a restart applies
-the log again.
+Committed entries are applied to cached objects. The tables are flushed later, in one
+transaction with their applied index, and a restart replays the log from there.
 
-The objects are used by one thread at a time: by the writer's in a transaction that asks
-for them, else by the reactor's, which applies what it can at once (:func:`apply`).
+Only one thread uses the cache at a time: the writer thread during a transaction that
+needs it, and otherwise the reactor thread (:func:`apply`).
 """
 
 from __future__ import annotations
@@ -38,21 +37,20 @@ T = TypeVar("T")
 
 
 class Write(msgspec.Struct, frozen=True):
-    """What one Ready asks of the disk.
+    """A request to write one Ready, or other state, in one transaction.
 
-    :ivar hard_state: the new term and vote, or None where they stand.
-    :ivar entries: to append; what stands at their indexes and behind is dropped.
-    :ivar commit_index: entries through it are committed, and to be applied: whoever
-        asks for that hears of each. 0 where none are.
-    :ivar sync: whether it must survive a power cut once the Deferred has fired.
-        Only what promises nothing (only effects, and what is compacted) may go
-        without: effects are applied again from the log.
-    :ivar founders: the file ids of the group's first members by name, or None.
-    :ivar epoch: that comes with the founders.
-    :ivar lives: the lives of the other members that were met, or None.
-    :ivar compact_through: entries up to this index go, which the tables must hold by
-        the end of this write; 0 where none do.
-    :ivar flush: whether the tables are to hold afterwards all that is applied.
+    :ivar hard_state: the new term and vote, or None if they are unchanged.
+    :ivar entries: the entries to append, replacing any from the first one's index on.
+    :ivar commit_index: the index up to which to apply entries, or 0 to apply none. The
+        caller must handle their results.
+    :ivar sync: whether the write must survive a power failure. Only flushes and
+        compactions may skip this, because the log can be replayed.
+    :ivar founders: the admitted storage ids to store, or None.
+    :ivar epoch: the epoch to store with ``founders``.
+    :ivar lives: the other members' incarnations to store, or None.
+    :ivar compact_through: the index up to which to delete entries, or 0. It must be
+        flushed by the end of this write.
+    :ivar flush: whether to write all applied changes to the tables.
     """
 
     hard_state: HardState | None = None
@@ -67,7 +65,7 @@ class Write(msgspec.Struct, frozen=True):
 
     @property
     def uses_objects(self) -> bool:
-        """Whether the machine's objects have to be the writer's meanwhile."""
+        """Whether the writer thread needs the object cache for this write."""
         return self.commit_index > 0
 
     def __post_init__(self) -> None:
@@ -80,7 +78,7 @@ class Write(msgspec.Struct, frozen=True):
 
 
 class Applied(msgspec.Struct, frozen=True):
-    """One applied entry; ``answer`` is None for a ``null`` command alone."""
+    """An applied entry. ``answer`` is None for a no-op or a group command."""
 
     index: int
     term: int
@@ -88,7 +86,7 @@ class Applied(msgspec.Struct, frozen=True):
 
 
 class Admitted(msgspec.Struct, frozen=True):
-    """A replica's new file counts from an entry of ``term`` on."""
+    """An applied admission of a replica's new database, with the entry's term."""
 
     term: int
     name: str
@@ -96,16 +94,15 @@ class Admitted(msgspec.Struct, frozen=True):
 
 
 class Written(msgspec.Struct, frozen=True):
-    """What a Write brought: at most APPLY_ENTRIES_MAX entries applied, in order.
+    """The result of a :class:`Write`.
 
-    Where ``applied_index`` is still below the commit index, the next Write goes on. It
-    is 0 where none were to be.
+    At most ``APPLY_ENTRIES_MAX`` entries are applied, and the next write continues.
 
-    :ivar admitted: the replicas whose new files were admitted, with the terms of the
-        entries that did it.
-    :ivar digests: those of the tables that were recorded, with their indexes.
-    :ivar version: that the tables were raised to, None where no entry did.
-    :ivar flushed_index: the tables hold what was applied through it.
+    :ivar applied_index: the last applied index, or 0 if the write did not ask to apply.
+    :ivar admitted: the admissions that were applied.
+    :ivar digests: ``(index, digest)`` for each digest that was recorded.
+    :ivar version: the format version after a migration, or None if there was none.
+    :ivar flushed_index: the last index whose effects are in the tables.
     """
 
     applied_index: int
@@ -117,13 +114,14 @@ class Written(msgspec.Struct, frozen=True):
 
 
 class Fenced(Exception):
-    """The storage was crashed, or an earlier transaction failed: nothing commits."""
+    """Nothing may commit, because the storage crashed or a transaction failed."""
 
 
 class Fence:
-    """Closed once, by the reactor's thread or by a failed transaction; never opened.
+    """A flag that stops all further commits once it is closed.
 
-    A single attribute that only ever goes from True to False needs no lock.
+    The reactor thread or a failed transaction closes it. It never reopens, so it needs
+    no lock.
     """
 
     def __init__(self) -> None:
@@ -133,18 +131,18 @@ class Fence:
         self.open = False
 
     def check(self) -> None:
-        """:raises Fenced: the fence is closed."""
+        """Raise :class:`Fenced` if the fence is closed."""
         if not self.open:
             raise Fenced
 
 
 class Job(Generic[T]):
-    """What a :class:`~cartnet.base.environment.Worker` runs: one transaction.
+    """One transaction for a :class:`~cartnet.base.environment.Worker` to run.
 
-    :ivar sync: whether what it commits must be on the disk before its Deferred fires.
-        A worker with a real disk need not look at it (the job sets SQLite's
-        ``synchronous`` itself). A simulated one must keep synced jobs, with all that
-        committed before them, through a power cut, and may lose a suffix of the rest.
+    :ivar sync: whether the commit must be durable before the Deferred fires. Real
+        workers ignore this, because the job sets SQLite's ``synchronous`` itself. A
+        simulated power failure must preserve synced jobs and all before them, and may
+        lose a suffix of the rest.
     """
 
     sync: bool = False
@@ -154,9 +152,9 @@ class Job(Generic[T]):
 
 
 class WriterJob(Job[T]):
-    """A transaction of the writer: whole, or not at all, and never past the fence.
+    """A write transaction, which commits only while the fence is open.
 
-    A failure closes the fence, because the writes behind it rely on this one.
+    A failure closes the fence, because later writes depend on this one.
     """
 
     def __init__(
@@ -179,8 +177,8 @@ class WriterJob(Job[T]):
             self._writer.synchronize(cursor, self.sync)
             cursor.execute("BEGIN IMMEDIATE")
             result = self._interaction(self._writer.begin(cursor))
-            # Here the race with a crash is decided: either it sees a transaction that
-            # rolls back, or one whose COMMIT has begun and may end either way.
+            # This check decides the race with a crash: either the transaction rolls
+            # back, or its COMMIT has begun and may go either way.
             self._fence.check()
             cursor.execute("COMMIT")
             return result
@@ -191,10 +189,10 @@ class WriterJob(Job[T]):
 
 
 class AppendJob(WriterJob[Written]):
-    """A write of nothing but entries, as most are.
+    """A fast path for the most common write, which only appends entries.
 
-    Where they go on in the log's last term, one statement is the whole transaction.
-    Beside a busy reactor each further one would wait for the interpreter again.
+    If they continue the log's last term, one statement is the whole transaction. Each
+    further statement would have to wait for the GIL again.
     """
 
     def __init__(
@@ -229,10 +227,10 @@ class AppendJob(WriterJob[Written]):
 
 
 class Flush(msgspec.Struct, frozen=True):
-    """What the tables are to follow.
+    """Changes that are ready to be written to the tables.
 
-    :ivar index: of the last entry applied.
-    :ivar records: whether their digest there is one to record.
+    :ivar index: the last applied index that they include.
+    :ivar records: whether to record the digest at that index.
     """
 
     index: int
@@ -241,21 +239,22 @@ class Flush(msgspec.Struct, frozen=True):
 
 
 class Writer:
-    """What goes with the writer's connection.
+    """The state that belongs to the writer connection.
 
-    The machine's objects, and what is said of them here, are the reactor's between the
-    transactions that use them.
+    The reactor thread owns the object cache and its related attributes, except during a
+    transaction that uses the cache.
 
-    :ivar cursor: of the transaction in hand.
-    :ivar objects: the machine's.
-    :ivar applied_index: the last entry that they have had.
-    :ivar version: that the group speaks there.
-    :ivar owes_digest: that of the tables there is to be recorded.
-    :ivar journal: its state and its end as the last :func:`perform` has left them, None
-        where they have to be read.
-    :ivar left_index: of an entry that memory was not enough for.
-    :ivar entries_begun: how many entries they have been given, and
-    :ivar entries_done: how many of those are applied.
+    :ivar cursor: the cursor of the current transaction.
+    :ivar objects: the object cache.
+    :ivar applied_index: the last entry applied to the cache.
+    :ivar version: the group's format version at that index.
+    :ivar is_digest_due: whether the digest at that index has yet to be recorded.
+    :ivar journal: the journal's state and last ``(index, term)`` after the previous
+        write, or None if they must be read.
+    :ivar missed_index: the last index that could not be applied from the cache alone.
+    :ivar entries_begun: the number of entries that the writer thread has begun to
+        apply.
+    :ivar entries_done: the number of those that it has finished.
     """
 
     cursor: Cursor
@@ -272,7 +271,7 @@ class Writer:
         self._sync: bool | None = None
 
     def begin(self, cursor: Cursor) -> Writer:
-        """Go on with a transaction that has just begun."""
+        """Attach the cursor of a transaction that has just begun."""
         if not self._begun:
             self._begun = True
             self.objects = Tables(cursor)
@@ -281,21 +280,21 @@ class Writer:
 
     @property
     def tables(self) -> Tables:
-        """The machine's objects, for the transaction in hand."""
+        """The object cache, bound to the current transaction's cursor."""
         self.objects.cursor = self.cursor
         return self.objects
 
     def take(self) -> Flush:
-        """Hand over what the tables lack; whoever may use the objects does so."""
+        """Detach the unflushed changes. The caller must own the cache."""
         flush = Flush(self.applied_index, self.objects.take(), self.owes_digest)
         self.owes_digest = False
         return flush
 
     def glance(self, query: Callable[[Tables], T]) -> T:
-        """Run a query over the objects in memory, from another thread.
+        """Run a query on the cache from outside the writer thread.
 
-        :raises NotInMemory: it needs more than these, or another entry came meanwhile,
-            of which it may have seen a part.
+        :raises NotInMemory: on a cache miss, or if the query may have seen a partly
+            applied entry.
         """
         before = self.entries_begun
         if not self._begun or self.entries_done != before:
@@ -303,19 +302,19 @@ class Writer:
         try:
             return query(Memory(self.objects))
         finally:
-            # Whatever came of it then, an error too, may come from that part.
+            # Any result or error may stem from a half-applied entry, so discard it.
             if self.entries_begun != before:
                 raise NotInMemory
 
     def synchronize(self, cursor: Cursor, sync: bool) -> None:
-        """Make the next transaction sync, or not; it cannot change within one."""
+        """Set whether the next transaction syncs. Call it between transactions."""
         if sync is not self._sync:
             cursor.execute(f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}")
             self._sync = sync
 
 
 class ReaderJob(Job[T]):
-    """A query that sees one moment of the file, however many statements it takes."""
+    """A read transaction, in which all statements see the same state."""
 
     def __init__(self, query: Callable[[Cursor], T], fence: Fence) -> None:
         self._query = query
@@ -335,7 +334,7 @@ class ReaderJob(Job[T]):
 
 
 def roll_back(connection: Any, cursor: Cursor) -> None:
-    """End the transaction, if SQLite has not done so by itself."""
+    """Roll back the transaction, unless SQLite has already done so."""
     if connection.in_transaction:
         cursor.execute("ROLLBACK")
 
@@ -343,12 +342,12 @@ def roll_back(connection: Any, cursor: Cursor) -> None:
 def perform(
     writer: Writer, write: Write, machine: Machine, fence: Fence, flush: Flush | None
 ) -> Written:
-    """Append, keep the hard state, apply what is committed; within a transaction.
+    """Perform a :class:`Write` in the current transaction.
 
-    :param flush: what the reactor's thread has handed over; without it the objects are
-        this one's for as long as the transaction lasts, if it applies or flushes.
-    :raises cartnet.replication.storage.journal.Damaged: an entry to apply is not what
-        was written.
+    :param flush: changes that the reactor thread has detached. Without them, a write
+        that applies or flushes owns the cache for the whole transaction.
+    :raises cartnet.replication.storage.journal.Damaged: if an entry to apply fails its
+        checksum.
     """
     cursor = writer.cursor
     before, end = writer.journal or (journal.state(cursor), journal.last(cursor))
@@ -358,11 +357,11 @@ def perform(
     effects = _Effects(flush=write.flush)
     if flush is None and (write.uses_objects or write.flush):
         if write.uses_objects:
-            # Not through what is known from before: a Write of founders, say, has
-            # nobody who would pass on the answers and admissions of what it applies.
+            # Use this write's commit index, not the stored one. The caller of another
+            # kind of write would drop the results and admissions.
             _apply_through(writer, write.commit_index, machine, fence, effects)
         tables = writer.tables
-        # A search has written some of what has changed: then all of it must follow.
+        # A search may have flushed some changes. Then the rest must be flushed too.
         if effects.flush or tables.change or tables.unwritten > OBJECTS_UNWRITTEN_MAX:
             flush = writer.take()
     if flush is not None:
@@ -397,7 +396,7 @@ def perform(
 
 
 def _follow(writer: Writer, flush: Flush, effects: _Effects) -> None:
-    """Have the tables hold what was applied, and their digest with them."""
+    """Write detached changes to the tables, and update the digest."""
     cursor, tables = writer.cursor, writer.objects
     tables.write(cursor, flush.changes)
     if flush.records:
@@ -408,9 +407,9 @@ def _follow(writer: Writer, flush: Flush, effects: _Effects) -> None:
 
 @dataclass
 class _Effects:
-    """What came of some entries, besides changed objects; as in :class:`Written`.
+    """Collects the fields of a :class:`WriteResult` while entries are applied.
 
-    :ivar flush: whether the tables must follow within this transaction.
+    :ivar flush: whether the tables must be flushed in this transaction.
     """
 
     applied_index: int = 0
@@ -424,10 +423,10 @@ class _Effects:
 def apply(
     writer: Writer, entries: Iterable[Entry], machine: Machine
 ) -> tuple[Applied, ...]:
-    """Apply entries in the reactor's thread, until one needs more than memory.
+    """Apply entries in the reactor thread until one needs a transaction.
 
-    Those that storage has a part in are left to a transaction. Nothing follows an entry
-    whose digest is owed: the tables have to be flushed first.
+    That is the case for a cache miss, for a group command, and after an entry whose
+    digest has yet to be recorded.
     """
     applied = []
     attempt = writer.objects.attempt
@@ -456,17 +455,17 @@ def _apply_through(
     fence: Fence,
     effects: _Effects,
 ) -> None:
-    """Apply what is committed, as much as one transaction may."""
+    """Apply committed entries, up to the limits of one transaction."""
     effects.applied_index = writer.applied_index
     last_index = min(commit_index, writer.applied_index + APPLY_ENTRIES_MAX)
     if last_index <= writer.applied_index:
         return
-    # Read back: a replica that is behind no longer has all of them in memory.
+    # Read from disk, because a lagging replica no longer has them all in memory.
     entries = journal.entries(
         writer.cursor, writer.applied_index + 1, last_index, APPLY_BYTES_MAX
     )
     for entry in entries:
-        # A crash between two statements would not be noticed before COMMIT otherwise.
+        # Notice a crash between entries, instead of only at COMMIT.
         fence.check()
         _apply(writer, entry, machine, effects)
 
@@ -475,12 +474,13 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
     tables, command = writer.tables, bytes(entry.command)
     writer.entries_begun += 1
     answer = applying.apply(tables, entry.index, command, machine)
-    # In this order: who has glanced at the entry must find the tables behind it.
+    # Set applied_index first: a reader that sees this entry must also see that the
+    # tables lag behind it.
     writer.applied_index = effects.applied_index = entry.index
     writer.entries_done += 1
     effects.answers.append(Applied(entry.index, entry.term, answer))
     if digest.due(entry.index, command, writer.version):
-        # Here, not at the end: what is compared is the state after this entry.
+        # Record now, because replicas compare the state after exactly this entry.
         tables.flush()
         recorded = digest.record(writer.cursor, tables, entry.index)
         effects.digests.append((entry.index, recorded))
@@ -489,7 +489,7 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
         case Admission(admit=name, file=file_id):
             owner.admit(writer.cursor, name, file_id)
             effects.admitted.append(Admitted(entry.term, name, file_id))
-            effects.flush = True  # It must not be done again.
+            effects.flush = True  # It must not be replayed.
         case Roster() as roster:
             owner.save_roster(writer.cursor, roster)
             effects.flush = True

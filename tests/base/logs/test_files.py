@@ -1,4 +1,4 @@
-"""The log files of a process and of its replicas."""
+"""Tests of the log files of a process and its replicas."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from cartnet.base.logs.files import LoggedService, Logs, format_line
 
 
 def event(log_format: str, **fields: object) -> LogEvent:
-    """An event of a fixed instant."""
+    """Return a log event with a fixed timestamp."""
     return {
         "log_format": log_format,
         "log_level": LogLevel.info,
@@ -35,10 +35,7 @@ def event(log_format: str, **fields: object) -> LogEvent:
 
 
 class FormatTests(SynchronousTestCase):
-    """What a line looks like."""
-
     def test_line(self) -> None:
-        """A line has the time in UTC, the level, the replica, its term, the message."""
         line = format_line(event("leads {group}", group="s1"), "s1r0", 3)
 
         self.assertEqual(
@@ -46,13 +43,11 @@ class FormatTests(SynchronousTestCase):
         )
 
     def test_process(self) -> None:
-        """A process has no term."""
         line = format_line(event("serving"), "cartnet", None)
 
         self.assertEqual(line, "2025-11-22T14:13:07.250Z info     cartnet serving\n")
 
     def test_escapes(self) -> None:
-        """Line breaks, terminal commands and marks of direction are written out."""
         line = format_line(event("{x}", x="a\nb\r\x1b[2J\x9b\u202e\u2028\\n"), "r", 1)
 
         self.assertTrue(
@@ -61,14 +56,13 @@ class FormatTests(SynchronousTestCase):
 
     @given(st.text(max_size=50))
     def test_one_event_is_one_line(self, text: str) -> None:
-        """Whatever a message holds, it is one line that a terminal only shows."""
+        """Any message becomes exactly one line of printable text."""
         line = format_line(event("{x}", x=text), "r", 1)
 
         self.assertTrue(line[:-1].isprintable())
         self.assertEqual(line[-1], "\n")
 
     def test_long_message(self) -> None:
-        """A message without an end gets one, which says so."""
         text = "x" * (LOG_MESSAGE_CHARACTERS_MAX + 5)
 
         line = format_line(event("{x}", x=text), "r", 1)
@@ -77,7 +71,7 @@ class FormatTests(SynchronousTestCase):
         self.assertLess(len(line), LOG_MESSAGE_CHARACTERS_MAX + 100)
 
     def test_traceback(self) -> None:
-        """A failure's traceback follows, indented and escaped like the message."""
+        """A failure's traceback follows its line, indented and escaped."""
         try:
             raise ValueError("a\n2025-11-22T14:13:07.250Z info forged \x1b[2J")
         except ValueError:
@@ -93,8 +87,6 @@ class FormatTests(SynchronousTestCase):
 
 
 class LogsTests(SynchronousTestCase):
-    """Which event goes into which file."""
-
     def setUp(self) -> None:
         self.folder = Path(self.mktemp()) / "logs"
         self.publisher = LogPublisher()
@@ -103,14 +95,13 @@ class LogsTests(SynchronousTestCase):
         self.publisher.addObserver(self.logs.process)
 
     def lines(self, name: str) -> list[str]:
-        """A file's lines without their times."""
+        """Return a log file's lines without their timestamps."""
         text = (self.folder / f"{name}.log").read_text()
         for line in text.splitlines():
             self.assertRegex(line, r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z ")
         return [re.sub(r"^\S+ (\S+) +", r"\1 ", line) for line in text.splitlines()]
 
     def test_private(self) -> None:
-        """Nobody but the owner enters the folder or reads its files."""
         self.logs.replica_logger("s1r0", lambda: 1).info("x")
 
         self.assertEqual(stat.S_IMODE(self.folder.stat().st_mode), 0o700)
@@ -120,7 +111,6 @@ class LogsTests(SynchronousTestCase):
         )
 
     def test_own_file(self) -> None:
-        """A replica's events are in its own file and the process's, no other's."""
         term = [1]
         self.logs.replica_logger("s1r0", lambda: term[0]).info("a {x}", x=1)
         self.logs.replica_logger("s1r1", lambda: 7).warn("b")
@@ -143,7 +133,6 @@ class LogsTests(SynchronousTestCase):
         )
 
     def test_failures(self) -> None:
-        """A failure is in the replica's file with its traceback."""
         log = self.logs.replica_logger("it0", lambda: 1)
 
         with log.failuresHandled("applying"):
@@ -154,7 +143,6 @@ class LogsTests(SynchronousTestCase):
         self.assertIn("    builtins.ValueError: broken\n", text)
 
     def test_noise(self) -> None:
-        """Debugging and Twisted's word on every attempt to connect are left out."""
         log = self.logs.replica_logger("it0", lambda: 1)
 
         log.debug("x")
@@ -164,7 +152,6 @@ class LogsTests(SynchronousTestCase):
         self.assertEqual(self.lines("cartnet"), [])
 
     def test_everyone_hears_a_replica(self) -> None:
-        """By default replicas' events reach every observer of the process."""
         heard: list[LogEvent] = []
         globalLogPublisher.addObserver(heard.append)
         self.addCleanup(globalLogPublisher.removeObserver, heard.append)
@@ -176,16 +163,12 @@ class LogsTests(SynchronousTestCase):
         self.assertIn("hello", [each["log_format"] for each in heard])
 
     def test_folder_that_cannot_be_made(self) -> None:
-        """A process without a place for its log hears so before it starts."""
         with self.assertRaises(OSError):
             Logs(self.folder / "cartnet.log" / "logs")
 
 
 class LoggedServiceTests(SynchronousTestCase):
-    """How twistd learns where the log is."""
-
     def test_application(self) -> None:
-        """The application of a logged service logs to its observer."""
         heard: list[LogEvent] = []
         publisher = LogPublisher(heard.append)
         application = Application("x")

@@ -1,4 +1,4 @@
-"""A log file: private, bounded, and shared by processes."""
+"""Tests of the rotating log file that processes share."""
 
 from __future__ import annotations
 
@@ -12,8 +12,6 @@ from cartnet.base.logs.log_file import LogFile, tail
 
 
 class LogFileTests(SynchronousTestCase):
-    """What is kept, and for whom."""
-
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
         self.folder.mkdir()
@@ -25,20 +23,17 @@ class LogFileTests(SynchronousTestCase):
         return file
 
     def test_only_for_its_owner(self) -> None:
-        """Nobody but the owner reads a log."""
         self.open()
 
         self.assertEqual(stat.S_IMODE(self.path.stat().st_mode), 0o600)
 
     def test_goes_on(self) -> None:
-        """A log that is opened again goes on where it ended."""
         self.open().write("a\n")
         self.open().write("b\n")
 
         self.assertEqual(self.path.read_text(), "a\nb\n")
 
     def test_bounded(self) -> None:
-        """A full file is renamed, and only so many are kept."""
         file = self.open(bytes_max=10)
 
         for number in range(20):
@@ -51,7 +46,6 @@ class LogFileTests(SynchronousTestCase):
         self.assertEqual((self.folder / "x.log.3").read_text(), "line 0016\n")
 
     def test_two_processes(self) -> None:
-        """Two that append to one file lose nothing, also when it is renamed."""
         one, other = self.open(bytes_max=40), self.open(bytes_max=40)
 
         for number in range(4):
@@ -65,8 +59,6 @@ class LogFileTests(SynchronousTestCase):
         )
 
     def test_renamed_and_deleted(self) -> None:
-        """Who renames or deletes the file finds a new one there, with the next line or
-        when it is asked for."""
         file = self.open()
         file.write("a\n")
         old = self.path.rename(self.folder / "old")
@@ -81,7 +73,7 @@ class LogFileTests(SynchronousTestCase):
         self.assertEqual(self.path.read_text(), "c\n")
 
     def test_lost_lines_are_counted(self) -> None:
-        """What the disk refuses stops nobody, and the log says so afterwards."""
+        """Failed writes do not raise, and the next line reports how many were lost."""
         file = self.open(bytes_max=1)
         file.write("a\n")
         self.path.unlink()
@@ -99,7 +91,6 @@ class LogFileTests(SynchronousTestCase):
         )
 
     def test_tail(self) -> None:
-        """The end is read: whole lines, so many, of bounded size together."""
         file = self.open(bytes_max=2 * LOG_TAIL_BYTES_MAX)
         self.assertEqual(tail(self.path, 3), [])
         file.write("one\ntwo\n")

@@ -1,4 +1,4 @@
-"""Lines for the terminal."""
+"""Tests of terminal output."""
 
 from __future__ import annotations
 
@@ -11,10 +11,7 @@ from cartnet.base.logs.terminal import complain, give_up, say
 
 
 class TerminalTests(SynchronousTestCase):
-    """Where lines go."""
-
     def test_streams(self) -> None:
-        """Lines reach the streams of the start, whatever has replaced them since."""
         out, err = io.StringIO(), io.StringIO()
         self.patch(sys, "__stdout__", out)
         self.patch(sys, "__stderr__", err)
@@ -26,7 +23,6 @@ class TerminalTests(SynchronousTestCase):
         self.assertEqual(err.getvalue(), "port in use\n")
 
     def test_nobody_there(self) -> None:
-        """A terminal that is gone stops nobody."""
         gone = io.StringIO()
         gone.close()
         self.patch(sys, "__stdout__", gone)
@@ -36,7 +32,6 @@ class TerminalTests(SynchronousTestCase):
         complain("port in use")
 
     def test_giving_up(self) -> None:
-        """A process that cannot start ends with one line and a status."""
         err = io.StringIO()
         self.patch(sys, "__stderr__", err)
 

@@ -1,4 +1,4 @@
-"""Server endpoint strings, as far as a configuration reads them."""
+"""Tests of parsing server endpoint strings."""
 
 from __future__ import annotations
 
@@ -8,10 +8,7 @@ from cartnet.replication.cluster.endpoint_strings import Listening, listening
 
 
 class ListeningTests(SynchronousTestCase):
-    """Who can reach an endpoint."""
-
     def test_read(self) -> None:
-        """Port and interface are found, escaped colons included."""
         self.assertEqual(
             listening("tcp:8023:interface=127.0.0.1"),
             Listening("tcp", "127.0.0.1", 8023),
@@ -22,7 +19,6 @@ class ListeningTests(SynchronousTestCase):
         self.assertEqual(listening("unix:/x.sock:mode=600").port, None)
 
     def test_exposed(self) -> None:
-        """Only loopback interfaces and local sockets are out of others' reach."""
         for text in (
             "tcp:8023:interface=127.0.0.1",
             "tcp:interface=localhost:port=8023",
@@ -41,7 +37,6 @@ class ListeningTests(SynchronousTestCase):
             self.assertTrue(listening(text).exposed, text)
 
     def test_what_is_no_endpoint(self) -> None:
-        """What Twisted could not take is refused at once."""
         for text in ("", "8023", "127.0.0.1:8023", "tcp", "tcp:", "tcp:x", "tcp:70000"):
             with self.assertRaises(ValueError, msg=text):
                 listening(text)

@@ -10,7 +10,7 @@ from cartnet.replication.cluster.topology import group_of_addresses
 
 
 def configured(line: str, cluster: str = "secret = a long secret") -> Configuration:
-    """A configuration whose shard has this line of replicas."""
+    """Return a configuration in which shard s1 has ``replicas = line``."""
     return parse(
         f"[cluster]\n{cluster}\n[balancer]\nreplicas = 127.0.0.1:8\n"
         f"[inventory]\nreplicas = 127.0.0.1:7\n[shard:s1]\nreplicas = {line}\n",
@@ -19,7 +19,7 @@ def configured(line: str, cluster: str = "secret = a long secret") -> Configurat
 
 
 def seats(line: str, index: int = 1, epoch: int = 0) -> Seats:
-    """What a replica of the shard says where its log has this line."""
+    """Return a membership report for shard s1 with the addresses in ``line``."""
     group = group_of_addresses("s1", "shard", tuple(line.split()))
     members = {member.name: member.address for member in group.members}
     return Seats(members, (), group.places, index, epoch)
@@ -52,7 +52,6 @@ class BookTests(SynchronousTestCase):
         self.assertEqual([*filter(self.book.is_removed, names)], ["s1r0"])
 
     def test_never_goes_back(self) -> None:
-        """An earlier entry is no news, unless it is of a later recovery."""
         seen: list[str] = []
         stop = self.book.watch(lambda: seen.append(self.line()))
         self.book.learn("s1", seats("- b:1", 9))
@@ -64,7 +63,7 @@ class BookTests(SynchronousTestCase):
         self.assertEqual(seen, ["- b:1", "a:1 -"])
 
     def test_address_is_used_again(self) -> None:
-        """TLS expects the newest name there, and no address is ever without one."""
+        """TLS verifies that name, so an address must never lose its name."""
         self.book.learn("s1", seats("a:1 b:1 c:1 d:1"))
         self.book.learn("s1", seats("- b:1 - - a:1 c:1", 2))
         self.book.note("s1r2", "c:1")

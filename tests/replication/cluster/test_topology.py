@@ -1,4 +1,4 @@
-"""Groups, their members and who should lead."""
+"""Tests of groups, their members and the preferred leader."""
 
 from __future__ import annotations
 
@@ -14,22 +14,18 @@ from cartnet.replication.cluster.topology import (
 
 
 class GroupTests(SynchronousTestCase):
-    """One group."""
-
     def test_names(self) -> None:
-        """Replicas are named by their position, those of a shard with an r."""
         self.assertEqual(replica_names("s1", "shard", 3), ("s1r0", "s1r1", "s1r2"))
         self.assertEqual(replica_names("lb", "balancer", 2), ("lb0", "lb1"))
         self.assertEqual(replica_names("it", "inventory", 1), ("it0",))
 
     def test_preference_is_lexical(self) -> None:
-        """The lexically smallest address is preferred, wherever it stands."""
         group = group_of_addresses("s1", "shard", ("h:9000", "h:10000", "h:9001"))
 
         self.assertEqual(group.preference, ("s1r1", "s1r0", "s1r2"))
 
     def test_members_hash(self) -> None:
-        """The hash tells groups and members apart, and ignores the order of a file."""
+        """The hash depends on the group and its members, but not on their order."""
         a, b = Member("s1r0", "h:1"), Member("s1r1", "h:2")
         group = Group("s1", "shard", (a, b))
 
@@ -43,13 +39,12 @@ class GroupTests(SynchronousTestCase):
             self.assertNotEqual(group.members_hash, other.members_hash)
 
     def test_members_hash_is_the_same_for_ever(self) -> None:
-        """The hash is part of replicas' files and of the hello, so it stays."""
+        """The hash is stored in databases and sent in handshakes."""
         group = group_of_addresses("s1", "shard", ("127.0.0.1:5005", "127.0.0.1:5006"))
 
         self.assertEqual(group.members_hash[:16], "a910a9f1879f644c")
 
     def test_unknown_member(self) -> None:
-        """Asking for a member that is not there is a mistake of the caller's."""
         group = group_of_addresses("it", "inventory", ("h:1",))
 
         self.assertEqual(group.member("it0"), Member("it0", "h:1"))
@@ -58,8 +53,6 @@ class GroupTests(SynchronousTestCase):
 
 
 class TopologyTests(SynchronousTestCase):
-    """A whole cluster."""
-
     topology = Topology(
         "demo",
         (
@@ -71,13 +64,12 @@ class TopologyTests(SynchronousTestCase):
     )
 
     def test_groups_by_kind(self) -> None:
-        """The balancers, the inventory and the shards are found by what they are."""
         self.assertEqual(self.topology.balancers.name, "lb")
         self.assertEqual(self.topology.inventory.name, "it")
         self.assertEqual([each.name for each in self.topology.shards], ["s1", "s2"])
 
     def test_group_of_a_replica(self) -> None:
-        """Every replica belongs to one group, and a stranger to none."""
+        """Each replica belongs to one group. An unknown name raises ``KeyError``."""
         self.assertEqual(self.topology.group_of("s1r1").name, "s1")
         self.assertEqual(self.topology.member("s2r0").address, "h:4")
         for stranger in ("s1r2", "s1", "", "lb"):

@@ -1,4 +1,4 @@
-"""When a replica writes its tables is its own affair: its machine must not notice."""
+"""Tests that the timing of flushes does not affect a state machine's results."""
 
 from __future__ import annotations
 
@@ -54,12 +54,12 @@ SMALL = {
 
 
 class Behind(Replica):
-    """A replica that writes its tables at random moments, and restarts at some.
+    """A replica that flushes and restarts at random moments.
 
-    It applies what it can in memory, also while changes that were handed over wait to
+    It applies entries from the cache when it can, even while detached changes wait to
     be written.
 
-    :ivar at_once: how often that was enough.
+    :ivar cache_hits: the number of entries that were applied from the cache alone.
     """
 
     def __init__(self, kind: Any, random: Random) -> None:
@@ -99,7 +99,7 @@ class WrittenBehindTests(SynchronousTestCase):
             self.patch(module, name, limit)
 
     def feed(self, kind: Any, seed: int) -> None:
-        """Give two replicas one log; their answers and tables must be equal."""
+        """Apply one log to an eager and a lazy replica, and compare the results."""
         random = Random(seed)
         at_once, behind = Replica(kind), Behind(kind, Random(seed + 1))
         draw = Shopping(random) if kind == "shard" else Stocking(random)
@@ -116,24 +116,24 @@ class WrittenBehindTests(SynchronousTestCase):
         self.assertGreater(behind.at_once, 100)
 
     def test_shard(self) -> None:
-        """Keys, sessions, carts and orders are the same, however few may be kept."""
+        """Keys, sessions, carts and orders match, even with a tiny cache."""
         for seed in range(20):
             self.feed("shard", seed)
 
     def test_equal_fingerprints(self) -> None:
-        """Keys that memory cannot tell apart are told apart by the tables."""
+        """Idempotency keys with colliding checksums are told apart by the tables."""
         self.patch(idempotency, "crc32", lambda key: key[-1] % 8)
         for seed in range(5):
             self.feed("shard", seed)
 
     def test_inventory(self) -> None:
-        """So are items and takings."""
+        """Items and allocations match, even with a tiny cache."""
         for seed in range(10):
             self.feed("inventory", seed)
 
 
 class Shopping:
-    """Draws a shard's commands."""
+    """Generates random commands for a shard."""
 
     def __init__(self, random: Random) -> None:
         self._random = random
@@ -180,7 +180,7 @@ class Shopping:
 
 
 class Stocking:
-    """Draws an inventory's commands."""
+    """Generates random commands for the inventory."""
 
     def __init__(self, random: Random) -> None:
         self._random = random

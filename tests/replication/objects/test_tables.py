@@ -1,4 +1,4 @@
-"""Objects and the tables that they are kept in."""
+"""Tests of the object cache and its tables."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ class TablesCase(SynchronousTestCase):
         self.tables = Tables(self.cursor)
 
     def digest(self) -> int:
-        """The sum of the hashes of all rows, counted."""
+        """Compute the sum of all row hashes."""
         total = 0
         for name in ("shelves", "books", "notices"):
             self.cursor.execute(f"SELECT * FROM {name}")
@@ -88,8 +88,7 @@ class ModelTests(TablesCase):
     @given(st.lists(STEPS, max_size=20))
     @settings(deadline=None)
     def test_as_a_dict(self, steps: list[tuple[str, Shelf]]) -> None:
-        """Whatever is done, the objects are those of a dict, in memory as in the
-        tables, and the digest is that of their rows."""
+        """After any operations, the cache, tables and digest agree with a dict."""
         self.open()
         expected: dict[tuple[str, int], Shelf] = {}
         for step, shelf in steps:
@@ -121,7 +120,6 @@ class ModelTests(TablesCase):
 
 class UnitTests(TablesCase):
     def test_unwritten(self) -> None:
-        """What has changed is in memory alone until it is flushed."""
         self.tables.put(Notice(1, "closed"))
 
         self.assertEqual(self.tables.unwritten, 1)
@@ -131,7 +129,6 @@ class UnitTests(TablesCase):
         self.assertEqual(Tables(self.cursor).get(Notice, 1), Notice(1, "closed"))
 
     def test_what_was_removed_makes_room(self) -> None:
-        """A row may take over what is unique from one that goes at the same time."""
         self.tables.put(Notice(1, "closed"))
         self.tables.flush()
 
@@ -142,7 +139,6 @@ class UnitTests(TablesCase):
         self.assertEqual(self.tables.select(Notice, "TRUE"), [Notice(2, "closed")])
 
     def test_one_too_many(self) -> None:
-        """Memory has a bound: beyond it all is read anew."""
         self.patch(module, "OBJECTS_KEPT_MAX", 2)
         for number in range(4):
             self.tables.put(Shelf("x", number))
@@ -154,7 +150,6 @@ class UnitTests(TablesCase):
         self.assertEqual(self.tables.get(Shelf, ("x", 3)), Shelf("x", 3))
 
     def test_lines_count(self) -> None:
-        """Lines take room too, for as long as they are there."""
         self.patch(module, "OBJECTS_KEPT_MAX", 3)
         books = tuple(Book(title, place) for place, title in enumerate("abc"))
         for lines, is_kept in ((books, False), (books[:2], True), (books[:1], True)):

@@ -1,4 +1,4 @@
-"""What must hold of a group at every moment, whatever happens to it."""
+"""Checks Raft's safety properties after every step of a test."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ Identity = tuple[int, bytes]
 
 
 class Checker:
-    """Stands outside the replicas and remembers the one true history.
+    """Observes all replicas and records their common history.
 
-    :ivar committed: every entry that any replica held for committed, by index.
+    :ivar committed: every entry that any replica has committed, by index.
     """
 
     def __init__(self) -> None:
@@ -38,7 +38,7 @@ class Checker:
         return len(self.committed)
 
     def started(self, replica: Replica) -> None:
-        """A term, once said, is never forgotten."""
+        """Check that a restarted replica remembers each term in which it voted."""
         name, raft = replica.name, replica.raft
         assert raft.term >= self._terms.get(name, 0), f"{name} forgot its term"
         self._commit_seen[name] = 0
@@ -46,7 +46,7 @@ class Checker:
         self.looked_at(replica)
 
     def looked_at(self, replica: Replica) -> None:
-        """Look at a replica after each of its steps."""
+        """Check a replica's leadership and commit index after a step."""
         name, raft = replica.name, replica.raft
         if isinstance(raft.role, Leader):
             self._check_leader(replica)
@@ -60,9 +60,10 @@ class Checker:
         assert raft.applied_index <= raft.commit_index <= raft.log.last_index
 
     def wrote(self, replica: Replica, entries: tuple[Entry, ...]) -> None:
-        """Logs with an equal index and term are equal up to there (3.5).
+        """Check the log matching property (3.5).
 
-        Held against one true entry a pair of index and term, and its predecessor.
+        All entries with the same index and term must have the same command and the same
+        previous term.
         """
         log = replica.written.log
         for entry in entries:
@@ -72,7 +73,7 @@ class Checker:
             assert found == known, f"{replica.name} has another {entry}"
 
     def said(self, replica: Replica, receiver: str, message: PeerMessage) -> None:
-        """A voter votes once in a term, over all its lives (3.4)."""
+        """Check that a replica votes only once per term, even across restarts (3.4)."""
         name = replica.name
         if isinstance(message, RequestVoteReply) and message.granted:
             first = self._votes.setdefault((name, message.term), receiver)
@@ -80,7 +81,7 @@ class Checker:
             self._terms[name] = max(self._terms.get(name, 0), message.term)
 
     def confirmed(self, read: ConfirmedRead, floor: int) -> None:
-        """A read sees all that was committed when it came (6.4)."""
+        """Check that a read sees everything committed before it began (6.4)."""
         self.reads += 1
         assert read.read_index >= floor, f"{read} is older than {floor}"
 
@@ -106,6 +107,6 @@ class Checker:
 
 
 def _entry(replica: Replica, index: int) -> Entry:
-    """An entry of a replica's log, from memory or, where it is older, from its file."""
+    """Return a replica's entry from its cache, or else from its file."""
     found = replica.raft.log.slice(index, 1, 0)
     return replica.written.log[index - 1] if found is None else found[0]

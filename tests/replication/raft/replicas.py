@@ -1,4 +1,4 @@
-"""Pure replicas with simulated files, as the tests of the consensus drive them."""
+"""Raft instances with simulated files, for the consensus tests."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ TICKS = Ticks.of(heartbeat=0.1, election_timeout=0.6, tick=TICK_SECONDS)
 
 @dataclass(frozen=True)
 class Contents:
-    """What one replica's file holds after a transaction.
+    """The contents of a replica's file after a transaction.
 
-    :ivar log: every entry, the one at index 1 first.
+    :ivar log: all entries, starting at index 1.
     """
 
     hard_state: HardState = BLANK
@@ -39,7 +39,7 @@ class Contents:
     applied_index: int = 0
 
     def after(self, ready: Ready) -> Contents:
-        """The file after the transaction that a Ready asks for."""
+        """Return the contents after writing ``ready``."""
         log = self.log
         if ready.entries:
             first = ready.entries[0].index
@@ -60,9 +60,9 @@ class Contents:
 class Replica:
     """One voter: its Raft, its file, and the Ready that is being written.
 
-    :ivar written: what the file holds; a killed process leaves it.
-    :ivar synced: what of it a power cut leaves.
-    :ivar tail_entries_max: how much of the log a new process keeps in memory.
+    :ivar written: the file's contents, which survive a process crash.
+    :ivar synced: the contents that survive a power failure.
+    :ivar tail_entries_max: the number of entries that are cached after a start.
     """
 
     def __init__(self, name: str, voters: tuple[str, ...], random: Random) -> None:
@@ -76,7 +76,7 @@ class Replica:
         self.start()
 
     def start(self) -> None:
-        """Begin a new process, from what the file holds."""
+        """Start a new Raft instance from the file's contents."""
         contents = self.written
         runs: list[tuple[int, int]] = []
         for entry in contents.log:
@@ -96,17 +96,17 @@ class Replica:
         )
 
     def _tail(self) -> tuple[Entry, ...]:
-        """What a process remembers of the log at start."""
+        """Return the entries that are cached after a start."""
         log = self.written.log
         return log[max(0, len(log) - self.tail_entries_max) :]
 
     def crash(
         self, *, power_lost: bool = False, transaction_kept: bool = False
     ) -> None:
-        """End the process: what it has not written is gone.
+        """Simulate a crash, which loses everything that is not written.
 
-        :param power_lost: what it wrote without a sync is gone too.
-        :param transaction_kept: the transaction in hand was committed, unheard.
+        :param power_lost: whether unsynced writes are lost too.
+        :param transaction_kept: whether the pending write commits before the crash.
         """
         if transaction_kept and self.writing is not None:
             self._write(self.writing)
@@ -115,21 +115,21 @@ class Replica:
         self.writing = None
 
     def speak(self) -> list[Addressed]:
-        """Give what may leave now."""
+        """Return the messages that can be sent now."""
         self.raft.flush()
         output = self.raft.output
         messages, output.messages = output.messages, []
         return messages
 
     def begin_write(self) -> Ready | None:
-        """Hand the next Ready to the disk, if there is one and it is idle."""
+        """Begin writing the next Ready, if there is one and the disk is idle."""
         ready = self.raft.ready()
         if ready is not None:
             self.writing = ready
         return ready
 
     def finish_write(self) -> list[Addressed]:
-        """The disk is done: what relied on it may leave."""
+        """Finish the pending write, and return the messages that waited for it."""
         ready = self.writing
         assert ready is not None
         self._write(ready)
@@ -144,7 +144,7 @@ class Replica:
 
 
 def entries(*terms: int, first: int = 1) -> tuple[Entry, ...]:
-    """Entries of these terms, from ``first`` on."""
+    """Return entries with these terms, starting at index ``first``."""
     return tuple(
         Entry(index, term, msgspec.Raw(b'"x"'))
         for index, term in enumerate(terms, first)
@@ -152,9 +152,9 @@ def entries(*terms: int, first: int = 1) -> tuple[Entry, ...]:
 
 
 def leader(*others: str, tail_entries_max: int = 2**31) -> Replica:
-    """Return a, which leads in term 2, with connections to ``others``.
+    """Return the replica a as the leader of term 2, connected to ``others``.
 
-    Ten entries are of term 1, and applied; its own, the eleventh, it has not sent yet.
+    It has applied ten entries of term 1, and has not yet sent its no-op at index 11.
     """
     replica = Replica("a", ("a", *others), Random(1))
     replica.written = Contents(HardState(1), entries(*[1] * 10), 10, 10)
@@ -170,7 +170,7 @@ def leader(*others: str, tail_entries_max: int = 2**31) -> Replica:
 
 
 def settle(replica: Replica) -> list[Addressed]:
-    """Write what is ready; return what is said, and to whom."""
+    """Finish all writes, and return the messages that were sent."""
     said = replica.speak()
     while replica.begin_write() is not None:
         said += replica.finish_write()
@@ -179,6 +179,6 @@ def settle(replica: Replica) -> list[Addressed]:
 
 
 def told(replica: Replica, sender: str, message: PeerMessage) -> list[Addressed]:
-    """Give it a message of ``sender``; return what it says until all is written."""
+    """Deliver a message from ``sender``, then :func:`settle`."""
     replica.raft.step(sender, message)
     return settle(replica)

@@ -1,7 +1,7 @@
-"""Runs scripts of directives against a group of pure replicas, and records all of it.
+"""Runs scripted scenarios against a Raft group, like etcd's data-driven tests.
 
-A script is a text of directives, each followed by a line ``----`` and all that came of
-it, up to an empty line. Lines that start with ``#`` tell the story.
+A script consists of directives. Each is followed by ``----`` and its expected output,
+up to an empty line. Lines that start with ``#`` are comments.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from tests.replication.raft.replicas import Contents, Replica
 from tests.replication.raft.words import described, entries
 
 ROUNDS_MAX = 1_000
-"""A group that is not quiet after as many rounds of deliveries never will be."""
+"""The rounds of message delivery after which a group is assumed never to stabilise."""
 
 SEPARATOR = "----"
 
@@ -35,7 +35,7 @@ LARGE = msgspec.Raw(b'"%s"' % (b"x" * APPEND_BYTES_MAX))
 
 
 def run(script: str) -> str:
-    """Run a script; return it with what came of each directive."""
+    """Run a script, and return it with each directive's actual output."""
     environment = Environment()
     output: list[str] = []
     for block in script.strip("\n").split("\n\n"):
@@ -50,9 +50,9 @@ def run(script: str) -> str:
 
 
 class Environment:
-    """The group, the messages under way, and what has happened since the directive.
+    """The group, its messages in flight, and the output of the current directive.
 
-    :ivar flight: messages sent and not yet delivered: sender, receiver, message.
+    :ivar flight: the undelivered messages, as ``(sender, receiver, message)``.
     """
 
     def __init__(self) -> None:
@@ -66,7 +66,7 @@ class Environment:
         self._shown: dict[str, str] = {}
 
     def do(self, line: str) -> list[str]:
-        """Run one directive; return the lines that came of it."""
+        """Run one directive, and return its output lines."""
         verb, *words = shlex.split(line)
         options = dict(word.split("=", 1) for word in words if "=" in word)
         arguments = [word for word in words if "=" not in word]
@@ -78,10 +78,7 @@ class Environment:
     # --- the group ------------------------------------------------------------------
 
     def do_group(self, *names: str, lexical: str = "yes", leader: str = "") -> None:
-        """``group a b c``: new replicas, connected to each other.
-
-        With ``leader=a``, after an uneventful election.
-        """
+        """``group a b c``: create connected replicas. ``leader=a`` also elects a."""
         self.flight.clear()
         for name in names:
             replica = Replica(name, names, Random(name))
@@ -102,9 +99,9 @@ class Environment:
         commit: str = "0",
         large: str = "",
     ) -> None:
-        """``file a b terms=1,1,2 large=2``: start with this log, not an empty one.
+        """``file a b terms=1,1,2 large=2``: restart with a log of these terms.
 
-        The entry ``large`` fills an append by itself.
+        The entry at index ``large`` fills a whole append.
         """
         log_terms = [int(text) for text in terms.split(",")]
         log = tuple(
@@ -119,7 +116,7 @@ class Environment:
             self._start(name)
 
     def do_state(self, *names: str) -> None:
-        """``state [a]``: the terms, logs and indexes."""
+        """``state [a]``: print the terms, logs and indexes."""
         for name in names or self.replicas:
             if name in self.stopped:
                 self._say(f"{name} stopped")
@@ -134,7 +131,7 @@ class Environment:
             )
 
     def do_file_state(self, *names: str) -> None:
-        """``file-state a``: what is written."""
+        """``file-state a``: print the contents of a's file."""
         for name in names:
             contents = self.replicas[name].written
             terms = " ".join(str(entry.term) for entry in contents.log)
@@ -145,7 +142,7 @@ class Environment:
             )
 
     def do_progress(self, name: str) -> None:
-        """``progress a``: what the leader a knows of the others."""
+        """``progress a``: print the leader's progress for each peer."""
         role = self.replicas[name].raft.role
         assert isinstance(role, Leader)
         for voter in self.replicas[name].raft.others:
@@ -156,7 +153,7 @@ class Environment:
             )
 
     def do_flight(self) -> None:
-        """``flight``: the messages under way."""
+        """``flight``: print the messages in flight."""
         for sender, receiver, message in self.flight:
             self._say(f"{sender} -> {receiver}  {described(message)}")
         if not self.flight:
@@ -165,7 +162,7 @@ class Environment:
     # --- time and requests ----------------------------------------------------------
 
     def do_tick(self, *names: str, ticks: str = "1") -> None:
-        """``tick a b ticks=5``: let time pass for these; nothing is delivered."""
+        """``tick a b ticks=5``: tick these replicas without delivering messages."""
         for _ in range(int(ticks)):
             for name in names or self.replicas:
                 if name not in self.stopped:
@@ -173,13 +170,13 @@ class Environment:
                     self._settle(name)
 
     def do_run(self, ticks: str) -> None:
-        """``run 24``: let time pass for all, and deliver everything at each tick."""
+        """``run 24``: tick all replicas, delivering all messages after each tick."""
         for _ in range(int(ticks)):
             self.do_tick()
             self._stabilize(tuple(self.replicas))
 
     def do_run_until_leader(self, name: str = "", ticks: str = "200") -> None:
-        """``run-until-leader [a]``: as long as it takes."""
+        """``run-until-leader [a]``: run until a, or any replica, leads."""
         for passed in range(int(ticks)):
             if any(
                 replica.raft.leads and name in ("", replica.name)
@@ -196,28 +193,28 @@ class Environment:
         self._settle(name)
 
     def do_elect(self, name: str) -> None:
-        """``elect a``: stand for election now, without a pre-vote."""
+        """``elect a``: start an election now, without a pre-vote."""
         self.replicas[name].raft.become_candidate(handed_over=False)
         self._settle(name)
 
     def do_propose(self, name: str, *commands: str) -> None:
-        """``propose a x y``: entries for the leader a, all at once."""
+        """``propose a x y``: propose these commands to the leader a in one batch."""
         raw = [msgspec.Raw(msgspec.json.encode(command)) for command in commands]
         self.replicas[name].raft.propose(raw)
         self._settle(name)
 
     def do_read(self, name: str, ticket: str) -> None:
-        """``read a 1``: may a read number 1 run?"""
+        """``read a 1``: start a read with ticket 1 on the leader a."""
         self.replicas[name].raft.read(int(ticket))
         self._settle(name)
 
     def do_hand_over(self, name: str, voter: str) -> None:
-        """``hand-over b a``: b is to make a the leader."""
+        """``hand-over b a``: transfer leadership from b to a."""
         self.replicas[name].raft.hand_over(voter)
         self._settle(name)
 
     def do_hint(self, *names: str, crashed: str) -> None:
-        """``hint b crashed=a``: b is told that a's process is gone."""
+        """``hint b crashed=a``: tell b that a's process has crashed."""
         for name in names:
             self.replicas[name].raft.leader_crashed(crashed)
             self._settle(name)
@@ -225,22 +222,22 @@ class Environment:
     # --- the network ----------------------------------------------------------------
 
     def do_deliver(self, **which: str) -> None:
-        """``deliver from=a to=b type=Heartbeat``: what is under way now, in order."""
+        """``deliver from=a to=b type=Heartbeat``: deliver the matching messages."""
         for sender, receiver, message in self._take(**which):
             self._deliver(sender, receiver, message)
 
     def do_duplicate(self, **which: str) -> None:
-        """``duplicate to=b``: deliver, and keep under way."""
+        """``duplicate to=b``: deliver the matching messages and keep them in flight."""
         for sender, receiver, message in [m for m in self.flight if matches(m, which)]:
             self._deliver(sender, receiver, message)
 
     def do_drop(self, **which: str) -> None:
-        """``drop to=b``: lose what is under way."""
+        """``drop to=b``: drop the matching messages."""
         for sender, receiver, message in self._take(**which):
             self._say(f"lost {sender} -> {receiver}  {described(message)}")
 
     def do_stabilize(self, *names: str) -> None:
-        """``stabilize [a b]``: write and deliver among these until nothing happens."""
+        """``stabilize [a b]``: write and deliver among these replicas until idle."""
         self._stabilize(names or tuple(self.replicas))
 
     def do_partition(self, *words: str) -> None:
@@ -252,15 +249,15 @@ class Environment:
                     self._cut |= {(a, b) for a in one for b in other}
 
     def do_cut(self, sender: str, receiver: str) -> None:
-        """``cut a b``: messages from a to b are lost, the way back is open."""
+        """``cut a b``: drop messages from a to b, but not from b to a."""
         self._cut.add((sender, receiver))
 
     def do_heal(self) -> None:
-        """``heal``: messages pass again."""
+        """``heal``: end all partitions and cuts."""
         self._cut.clear()
 
     def do_reconnect(self, name: str, voter: str) -> None:
-        """``reconnect a b``: their connection broke and is back."""
+        """``reconnect a b``: break and restore their connection."""
         for one, other in ((name, voter), (voter, name)):
             self.replicas[one].raft.peer_disconnected(other)
             self.replicas[one].raft.peer_connected(other)
@@ -268,23 +265,23 @@ class Environment:
         self._settle(voter)
 
     def do_messages(self, which: str) -> None:
-        """``messages quiet``: leave heartbeats out of the record, or ``all``."""
+        """``messages quiet``: omit heartbeats from the output. ``all`` shows them."""
         self.quiet = which == "quiet"
 
     # --- disks and processes --------------------------------------------------------
 
     def do_hold(self, *names: str) -> None:
-        """``hold a``: its disk takes for ever."""
+        """``hold a``: stall a's disk."""
         self.held |= set(names)
 
     def do_release(self, *names: str) -> None:
-        """``release a``: its disk finishes what it has in hand, and works again."""
+        """``release a``: let a's disk finish its pending write and resume."""
         self.held -= set(names)
         for name in names:
             self._settle(name)
 
     def do_stop(self, *names: str, transaction: str = "lost", power: str = "") -> None:
-        """``stop a transaction=kept``: kill the process; or ``power=cut``."""
+        """``stop a``: kill a. Options: ``transaction=kept`` and ``power=cut``."""
         for name in names:
             self.stopped.add(name)
             self.held.discard(name)
@@ -295,14 +292,14 @@ class Environment:
                 replica.raft.peer_disconnected(name)
 
     def do_restart(self, *names: str, **options: str) -> None:
-        """``restart a``: stop it where it runs, and start it again."""
+        """``restart a``: stop a if it is running, and start it again."""
         for name in names:
             if name not in self.stopped:
                 self.do_stop(name, **options)
             self.stopped.discard(name)
             self._start(name)
 
-    # --- inside ---------------------------------------------------------------------
+    # --- helpers --------------------------------------------------------------------
 
     def _start(self, name: str) -> None:
         replica = self.replicas[name]
@@ -318,7 +315,7 @@ class Environment:
         return [r for name, r in self.replicas.items() if name not in self.stopped]
 
     def _settle(self, name: str) -> None:
-        """Send what may leave, write unless the disk is held, and say what changed."""
+        """Send messages, write unless the disk is stalled, and record the changes."""
         replica = self.replicas[name]
         while True:
             self._show(name)

@@ -1,4 +1,4 @@
-"""Who votes while the members change (chapter 4)."""
+"""Tests of voting during membership changes (chapter 4)."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def roster(index: int, voters: str, learners: str = "") -> Roster:
 
 
 class RosterTests(SynchronousTestCase):
-    """Replica a, of a group that a, b and c have founded."""
+    """The replica a, in a group bootstrapped with a, b and c."""
 
     def setUp(self) -> None:
         self.replica = Replica("a", ("a", "b", "c"), Random(1))
@@ -85,7 +85,7 @@ class RosterTests(SynchronousTestCase):
             self.assertTrue(self.raft.may_change)
 
     def test_a_removed_leader(self) -> None:
-        """It does not count itself, hands over, and goes even if nobody takes over."""
+        """It does not count itself, and steps down even if its transfer fails."""
         self.lead()
         self.raft.change(roster(2, "bc"))
         self.acknowledge("b")

@@ -1,4 +1,4 @@
-"""What is made of tables that differ after the same index (S4)."""
+"""Tests of how replicas resolve different digests at the same index (S4)."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ PATIENCE = 3
 
 
 class DigestsTests(SynchronousTestCase):
-    """The leader a of a, b and c."""
+    """The digests known to a, the leader of a, b and c."""
 
     def setUp(self) -> None:
         self.digests = Digests("a", ("a", "b", "c"))
@@ -22,7 +22,6 @@ class DigestsTests(SynchronousTestCase):
         return self.digests.dispute
 
     def test_majority(self) -> None:
-        """Two that are equal decide, whoever speaks first, and nothing is in doubt."""
         self.assertIsNone(self.digests.heard(7, "b", "y"))
         self.assertTrue(self.digests.in_doubt)
         self.assertIsNone(self.tick("b", "c"))
@@ -33,20 +32,17 @@ class DigestsTests(SynchronousTestCase):
         self.assertIsNone(self.tick("b", "c"))
 
     def test_nobody_is_awaited(self) -> None:
-        """Where all who can be heard have spoken, what differs is disputed at once."""
         self.digests.heard(7, "b", "y")
 
         self.assertEqual(self.tick("b"), Dispute(7, {"a": "x", "b": "y"}))
 
     def test_patience(self) -> None:
-        """One who does not say what it has is not waited for without end."""
         self.digests.heard(7, "b", "y")
 
         self.assertEqual([self.tick("b", "c") for _ in range(PATIENCE - 1)], [None] * 2)
         self.assertEqual(self.tick("b", "c"), Dispute(7, {"a": "x", "b": "y"}))
 
     def test_patience_does_not_begin_again(self) -> None:
-        """Not with a newer index, either."""
         self.digests.heard(7, "b", "y")
         self.tick("b", "c")
         self.tick("b", "c")
@@ -57,7 +53,6 @@ class DigestsTests(SynchronousTestCase):
         self.assertEqual(self.tick("b", "c"), Dispute(8, {"a": "xx", "b": "yy"}))
 
     def test_own_comes_last(self) -> None:
-        """Others may have applied what this replica has not: it is awaited as well."""
         self.digests.heard(8, "b", "y")
         self.digests.heard(8, "c", "z")
         self.assertIsNone(self.tick("b", "c"))
@@ -67,7 +62,6 @@ class DigestsTests(SynchronousTestCase):
         self.assertFalse(self.digests.in_doubt)
 
     def test_majority_decides_later(self) -> None:
-        """The third's word ends a dispute, at its index or after it, not before."""
         self.digests.heard(7, "b", "y")
         self.tick("b")
         self.digests.recorded(5, "w")
@@ -80,7 +74,6 @@ class DigestsTests(SynchronousTestCase):
         self.assertEqual(self.digests.differing(7, "y"), ["a"])
 
     def test_late_word(self) -> None:
-        """What differed before a majority agreed is no dispute any more."""
         self.digests.recorded(9, "z")
         self.digests.heard(9, "c", "z")
         self.digests.heard(7, "b", "y")
@@ -88,7 +81,6 @@ class DigestsTests(SynchronousTestCase):
         self.assertFalse(self.digests.in_doubt)
 
     def test_new_file(self) -> None:
-        """What was said of a file that is gone differs from nothing."""
         self.digests.heard(7, "b", "y")
         self.digests.forget("b")
 
@@ -96,7 +88,6 @@ class DigestsTests(SynchronousTestCase):
         self.assertFalse(self.digests.in_doubt)
 
     def test_new_term(self) -> None:
-        """Whoever has spoken stays among those who differ, until they speak again."""
         self.digests.heard(7, "b", "y")
         self.digests.heard(7, "c", "z")
         dispute = self.tick("b", "c")

@@ -1,4 +1,4 @@
-"""What becomes of time-outs when a process was held and its ticks come late."""
+"""Tests of election timeouts after the event loop has stalled."""
 
 from __future__ import annotations
 
@@ -16,10 +16,7 @@ VOTERS = ("a", "b", "c")
 
 
 class HeldLoopTests(SynchronousTestCase):
-    """A loop that was held changes who campaigns neither in time nor in order."""
-
     def test_the_preferred_one_still_comes_first(self) -> None:
-        """However long each was about to wait, the smallest rank campaigns first."""
         for seed in range(200):
             random = Random(seed)
             rafts = [

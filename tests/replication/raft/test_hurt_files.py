@@ -1,5 +1,4 @@
-"""What a group does about a file that is new, forgets something, or holds other tables
-than a majority's."""
+"""Tests of replicas whose database is new, rolled back or diverged."""
 
 from __future__ import annotations
 
@@ -31,7 +30,7 @@ from tests.replication.raft.replicas import (
 
 
 class LeaderTests(SynchronousTestCase):
-    """The leader a of three; b and c have acknowledged its eleven entries."""
+    """The leader a, whose eleven entries b and c have acknowledged."""
 
     def setUp(self) -> None:
         self.replica = leader("b", "c")
@@ -42,11 +41,10 @@ class LeaderTests(SynchronousTestCase):
         self.raft.digests.recorded(11, "x")
 
     def says(self, voter: str, digest: str) -> list[object]:
-        """``voter`` says what it has after the eleventh entry."""
+        """Deliver ``voter``'s digest at index 11, and return the leader's replies."""
         return [*told(self.replica, voter, HeartbeatReply(2, 0, (), 11, digest))]
 
     def test_forgotten(self) -> None:
-        """Who rejects what it has acknowledged is told which entry it lacks."""
         self.raft.peer_connected("c")
         settle(self.replica)
         rejection = AppendEntriesReply(2, rejected_index=11, conflict_index=5)
@@ -56,7 +54,6 @@ class LeaderTests(SynchronousTestCase):
         self.assertEqual(said, [("c", Forgotten(2, 11, 2))])
 
     def test_minority_of_tables(self) -> None:
-        """Who differs from a majority is told so, once, and this leader may go on."""
         self.assertEqual(self.says("c", "y"), [])
         self.assertEqual(self.says("b", "x"), [("c", Diverged(2, 11, "x"))])
 
@@ -64,14 +61,12 @@ class LeaderTests(SynchronousTestCase):
         self.assertFalse(self.raft.has_diverged)
 
     def test_own_tables(self) -> None:
-        """A leader that is the minority knows it."""
         self.says("b", "y")
         self.says("c", "y")
 
         self.assertTrue(self.raft.has_diverged)
 
     def test_uncounted_tables(self) -> None:
-        """Who does not count has no say in whose tables are right."""
         self.raft.count("c", counts=False)
         self.says("b", "y")
         self.says("c", "y")
@@ -83,7 +78,6 @@ class LeaderTests(SynchronousTestCase):
         self.assertTrue(self.raft.has_diverged)
 
     def test_tables_in_doubt(self) -> None:
-        """While nobody knows whose tables are right, they are copied to nobody."""
         self.raft.compact(11)
         self.says("b", "y")
         self.raft.has_new_file("c")
@@ -101,7 +95,6 @@ class LeaderTests(SynchronousTestCase):
         self.assertEqual(self.raft.output.snapshots, ["c"])
 
     def test_disputed_tables(self) -> None:
-        """A leader whose group cannot decide serves nobody."""
         self.assertTrue(self.raft.may_serve)
         for _ in range(TICKS.election):
             self.says("b", "y")
@@ -110,7 +103,6 @@ class LeaderTests(SynchronousTestCase):
         self.assertFalse(self.raft.may_serve)
 
     def test_new_file(self) -> None:
-        """What was acknowledged in a file that is gone counts for nothing."""
         role = self.raft.role
         assert isinstance(role, Leader)
         self.assertEqual(role.progress["c"].match_index, 11)
@@ -121,7 +113,7 @@ class LeaderTests(SynchronousTestCase):
 
 
 class FollowerTests(SynchronousTestCase):
-    """The follower b of a, in term 3, with entries of terms 1, 1, 2, 2, all applied."""
+    """The follower b in term 3, which has applied entries of terms 1, 1, 2, 2."""
 
     def setUp(self) -> None:
         self.replica = Replica("b", ("a", "b", "c"), Random(1))
@@ -131,7 +123,6 @@ class FollowerTests(SynchronousTestCase):
         self.raft.digests.recorded(4, "x")
 
     def test_lacks_what_it_had(self) -> None:
-        """An entry that is neither in the log nor compacted has been forgotten."""
         told(self.replica, "a", Forgotten(3, 4, 2))
         self.assertFalse(self.raft.has_forgotten)
 
@@ -140,7 +131,6 @@ class FollowerTests(SynchronousTestCase):
         self.assertTrue(self.raft.has_forgotten)
 
     def test_compacted(self) -> None:
-        """What was compacted is in the tables, and not forgotten."""
         self.raft.compact(4)
 
         told(self.replica, "a", Forgotten(3, 3, 3))
@@ -148,7 +138,6 @@ class FollowerTests(SynchronousTestCase):
         self.assertFalse(self.raft.has_forgotten)
 
     def test_other_tables(self) -> None:
-        """Tables are others' where a majority's digest differs at the same index."""
         told(self.replica, "a", Diverged(3, 4, "x"))
         told(self.replica, "a", Diverged(3, 2, "y"))
         self.assertFalse(self.raft.has_diverged)
@@ -158,7 +147,6 @@ class FollowerTests(SynchronousTestCase):
         self.assertTrue(self.raft.has_diverged)
 
     def test_dispute(self) -> None:
-        """A follower hears from its leader what the group cannot decide."""
         dispute = Dispute(4, {"a": "x", "c": "y"})
 
         told(self.replica, "a", Heartbeat(3, 4, 1, dispute))

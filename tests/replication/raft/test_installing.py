@@ -1,4 +1,4 @@
-"""How a follower takes a snapshot, and what comes while that replaces its log."""
+"""Tests of a follower that receives and installs a snapshot."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.replication.raft.replicas import Contents, Replica, entries, settle, 
 
 
 class InstallingTests(SynchronousTestCase):
-    """A follower of three that has nothing; its leader has ten entries."""
+    """A follower with an empty log, whose leader has ten entries."""
 
     def setUp(self) -> None:
         self.replica = Replica("b", ("a", "b", "c"), Random(1))
@@ -28,11 +28,10 @@ class InstallingTests(SynchronousTestCase):
         self.raft = self.replica.raft
 
     def told(self, message: PeerMessage) -> list[PeerMessage]:
-        """Give it a message of a; return all that it says."""
+        """Deliver a message from a, and return the replies."""
         return [message for _, message in told(self.replica, "a", message)]
 
     def test_part(self) -> None:
-        """A part of what is not here is kept for whoever puts them together."""
         part = InstallSnapshot(1, 5, 1, part=0, rows=msgspec.Raw(b"[]"))
 
         self.assertEqual(self.told(part), [])
@@ -41,7 +40,6 @@ class InstallingTests(SynchronousTestCase):
         self.assertEqual(self.raft.leader, "a")
 
     def test_part_of_what_is_here(self) -> None:
-        """A log that holds what a snapshot ends with commits it, and needs no part."""
         self.told(AppendEntries(1, 0, 0, 0, entries(1, 1, 1, 1, 1, 1)))
         part = InstallSnapshot(1, 5, 1, part=0, rows=msgspec.Raw(b"[]"))
 
@@ -51,8 +49,7 @@ class InstallingTests(SynchronousTestCase):
         self.assertEqual((self.raft.log.last_index, self.raft.commit_index), (6, 5))
 
     def test_entries_meanwhile(self) -> None:
-        """Entries and commits that come during an installation wait for their next
-        sending: no ack promises what the installation takes away."""
+        """Otherwise the installation would discard acknowledged entries."""
         raft = self.raft
         self.assertTrue(raft.begins_install(5, 1))
         self.told(AppendEntries(1, 0, 0, 10, entries(*[1] * 10)))
@@ -69,7 +66,6 @@ class InstallingTests(SynchronousTestCase):
         self.assertEqual((raft.log.last_index, raft.commit_index), (10, 10))
 
     def test_entries_before(self) -> None:
-        """A log that has come to hold all of a snapshot keeps what it has acked."""
         raft = self.raft
         raft.step("a", AppendEntries(1, 0, 0, 0, entries(*[1] * 10)))
 

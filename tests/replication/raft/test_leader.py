@@ -1,5 +1,4 @@
-"""What a leader does for a follower that needs entries older than its memory, or its
-log."""
+"""Tests of a leader whose follower needs uncached or compacted entries."""
 
 from __future__ import annotations
 
@@ -18,7 +17,7 @@ from tests.replication.raft.replicas import entries, leader, settle, told
 
 
 class SnapshotTests(SynchronousTestCase):
-    """The leader a has eleven entries, compacted; b has all of them, c has ten."""
+    """The leader a has compacted its eleven entries. b has them all, and c has ten."""
 
     def setUp(self) -> None:
         self.replica = leader("b", "c")
@@ -38,14 +37,12 @@ class SnapshotTests(SynchronousTestCase):
         return InstallSnapshot(term, 11, 2, part=0, rows=msgspec.Raw(b"[]"))
 
     def test_late_rejection(self) -> None:
-        """Who has lost what it had, and says so once that is compacted away, gets a
-        snapshot: of which term it was nobody knows any more."""
         self.reject()
 
         self.assertEqual(self.raft.output.snapshots, ["c"])
 
     def test_parts(self) -> None:
-        """A part leaves in the term it was read for, and its answer is handed on."""
+        """The follower's reply is passed on to the driver."""
         self.reject()
         self.raft.send_snapshot_part("c", self.part(term=1))
         self.raft.send_snapshot_part("c", self.part(term=2))
@@ -58,7 +55,6 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.raft.output.snapshot_replies, [("c", reply)])
 
     def test_no_office(self) -> None:
-        """Who does not lead any more sends nothing of what it has begun to read."""
         self.reject()
         self.raft.step("b", PreVoteReply(3, granted=False))
         settle(self.replica)
@@ -70,7 +66,7 @@ class SnapshotTests(SynchronousTestCase):
 
 
 class FetchTests(SynchronousTestCase):
-    """The leader a has ten entries and remembers the last two; b has one."""
+    """The leader a has ten entries, of which it caches two. b has one."""
 
     def setUp(self) -> None:
         self.replica = leader("b", tail_entries_max=2)
@@ -83,7 +79,6 @@ class FetchTests(SynchronousTestCase):
         return [message for _, message in settle(self.replica)]
 
     def test_asks_once(self) -> None:
-        """It asks for what it does not remember, and not again before the answer."""
         self.assertEqual(self.settle(), [])
         self.assertEqual(self.raft.output.fetches, [("b", 2)])
 
@@ -92,7 +87,6 @@ class FetchTests(SynchronousTestCase):
         self.assertEqual(self.raft.output.fetches, [("b", 2)])
 
     def test_sends_what_was_fetched(self) -> None:
-        """What comes from disk goes out as an append where it was asked for."""
         self.settle()
 
         self.raft.fetched("b", self.log[1:5])
@@ -100,7 +94,6 @@ class FetchTests(SynchronousTestCase):
         self.assertEqual(self.settle(), [AppendEntries(2, 1, 1, 10, self.log[1:5])])
 
     def test_compacted_meanwhile(self) -> None:
-        """Where just that was compacted meanwhile, a snapshot follows instead."""
         self.settle()
         self.raft.compact(2)
 
@@ -110,7 +103,6 @@ class FetchTests(SynchronousTestCase):
         self.assertEqual(self.raft.output.snapshots, ["b"])
 
     def test_other_entries_are_not_sent(self) -> None:
-        """Entries for a place that is not the next any more are left."""
         self.settle()
         self.raft.output.fetches.clear()
 
@@ -120,7 +112,6 @@ class FetchTests(SynchronousTestCase):
         self.assertEqual(self.raft.output.fetches, [("b", 2)])
 
     def test_reconnected_meanwhile(self) -> None:
-        """What was asked for before a reconnection is asked for anew."""
         self.settle()
         self.raft.peer_connected("b")
 
@@ -130,7 +121,7 @@ class FetchTests(SynchronousTestCase):
         self.assertEqual(self.raft.output.fetches, [("b", 2), ("b", 2)])
 
     def test_overwritten_entries_are_not_sent(self) -> None:
-        """What was read in an earlier office, and overwritten since, is left."""
+        """Entries that were read in an earlier term and since replaced are dropped."""
         self.settle()
 
         self.raft.fetched("b", (*self.log[1:4], *entries(2, first=5)))

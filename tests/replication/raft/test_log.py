@@ -1,4 +1,4 @@
-"""The log against a plain list, whatever is appended, cut off and let go."""
+"""Compares ``Log`` with a plain list under random operations."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from cartnet.replication.raft.log import Log, size
 from cartnet.replication.raft.messages import Entry
 
 COMMANDS = (msgspec.Raw(b"1"), msgspec.Raw(b'"%s"' % (b"x" * (CACHE_BYTES_MAX // 4))))
-"""A small one, and one of which memory holds few."""
+"""A small command, and one so large that the cache holds only a few."""
 
 PLACES = st.floats(0, 1)
 
 
 class LogModel(RuleBasedStateMachine):
-    """:ivar entries: all from index 1 on, those that are compacted too."""
+    """:ivar entries: all entries from index 1, including compacted ones."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -32,7 +32,7 @@ class LogModel(RuleBasedStateMachine):
         self.base_index = 0
 
     def place(self, at: float) -> int:
-        """An index from the base to the last."""
+        """Map a fraction to an index between the base and the last entry."""
         return self.base_index + round(at * (len(self.entries) - self.base_index))
 
     def term(self, index: int) -> int:
@@ -108,14 +108,10 @@ class LogModel(RuleBasedStateMachine):
 
 
 class LogTests(SynchronousTestCase):
-    """A log from the first entry on."""
-
     def test_model(self) -> None:
-        """It says of every entry what a list of them would say."""
         run_state_machine_as_test(LogModel)
 
     def test_forgets(self) -> None:
-        """What is beyond the cache's bounds goes, oldest first, by half at most."""
         log = Log()
         for index in range(1, 9):
             log.append(Entry(index, 1, COMMANDS[1]))

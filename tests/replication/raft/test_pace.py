@@ -1,4 +1,4 @@
-"""What may go ahead of a replica's own disk, and when followers hear of commits."""
+"""Tests of applying ahead of the local disk, and of announcing commits."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def member():
 
 
 def leader():
-    """One whose own disk never ends its first transaction."""
+    """Return a leader whose first write never finishes."""
     raft = member()
     raft.connected.update(raft.others)
     raft.become_leader()
@@ -53,7 +53,7 @@ def acknowledge(raft):
 
 
 def told(raft):
-    """Commit one more entry; return the commit index that went with it."""
+    """Commit one more entry, and return the commit index sent with it."""
     raft.propose([COMMAND])
     raft.flush()
     _, append = raft.take_output().messages[-1]
@@ -84,7 +84,7 @@ def test_bytes_ahead_are_bounded():
 
 
 def test_the_term_goes_first():
-    """A file whose log has a later term than its hard state counts as damaged."""
+    """A log with a later term than the hard state would count as damaged."""
     raft = member()
     raft.step("b", AppendEntries(2, 0, 0, 1, (Entry(1, 2, COMMAND),)))
     assert (raft.commit_index, raft.applicable_index) == (1, 0)
@@ -101,7 +101,7 @@ def test_commits_are_told_in_steps():
 
 
 def test_an_admission_is_told_at_once():
-    """Its learner is promoted for acknowledging the next entry."""
+    """A learner is promoted once it acknowledges the next entry."""
     raft = leader()
     told(raft)
     raft.change(Admission("c", "file"))

@@ -1,7 +1,7 @@
-"""Conversations among replicas, held against their records in ``scripts/``.
+"""Runs the scenarios in ``scripts/`` and compares them with their recorded output.
 
-``CARTNET_REWRITE=1`` writes the records anew. Commit what it changes only if you know
-what caused each change.
+``CARTNET_REWRITE=1`` regenerates the output. Commit the result only if you can explain
+each change.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ SCRIPTS = Path(__file__).parent / "scripts"
 
 @pytest.mark.parametrize("path", sorted(SCRIPTS.glob("*.txt")), ids=lambda p: p.stem)
 def test_script(path: Path) -> None:
-    """The group does and says exactly what the script records."""
+    """The group's behaviour matches the recorded output exactly."""
     recorded = path.read_text(encoding="utf-8")
 
     happened = script.run(recorded)
@@ -30,5 +30,5 @@ def test_script(path: Path) -> None:
 
 
 def test_there_are_scripts() -> None:
-    """The scripts are found: an empty folder proves nothing."""
+    """The scripts are found, so ``test_script`` does not pass vacuously."""
     assert len(list(SCRIPTS.glob("*.txt"))) >= 15

@@ -1,4 +1,4 @@
-"""What a leader does whose disk does not finish a transaction (L3)."""
+"""Tests of a leader whose disk has stalled (L3)."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.replication.raft.replicas import TICKS, leader, settle
 
 
 class StalledDiskTests(SynchronousTestCase):
-    """The leader a of a, b and c; the others acknowledge whatever they are sent."""
+    """The leader a, whose followers b and c acknowledge everything."""
 
     def setUp(self) -> None:
         self.replica = leader("b", "c")
@@ -39,7 +39,6 @@ class StalledDiskTests(SynchronousTestCase):
             self.acknowledge()
 
     def test_hands_over(self) -> None:
-        """After two seconds of one transaction another caught-up voter is to lead."""
         self.raft.propose([msgspec.Raw(b'"x"')])
         self.replica.speak()
         self.replica.begin_write()
@@ -51,7 +50,6 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertEqual(self.handed_to, ["b"])
 
     def test_a_disk_that_works(self) -> None:
-        """A leader whose transactions end keeps its office, however many there are."""
         for _ in range(TICKS.disk_stall):
             self.raft.propose([msgspec.Raw(b'"x"')])
             settle(self.replica)

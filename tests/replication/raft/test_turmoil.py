@@ -1,6 +1,6 @@
-"""Random faults: safety at every step, and recovery after the last.
+"""Checks safety under random faults, and liveness once they end.
 
-``CARTNET_SEED=N`` repeats one run, ``CARTNET_SEEDS=N`` makes that many.
+``CARTNET_SEED=N`` repeats one run, and ``CARTNET_SEEDS=N`` sets the number of runs.
 """
 
 from __future__ import annotations
@@ -22,13 +22,10 @@ def seeds() -> range:
 
 
 class TurmoilTests(SynchronousTestCase):
-    """What loss, delay, repetition, crashes and power cuts can do to a group."""
+    """Message loss, delay and duplication, partitions, crashes and power failures."""
 
     def test_safe_and_lively(self) -> None:
-        """No fault breaks safety, and after the last the group recovers.
-
-        Rare events must have happened, else the faults were too tame.
-        """
+        """The event counts at the end show that the faults were severe enough."""
         elections = reads = committed = 0
         for seed in seeds():
             turmoil = Turmoil(seed)

@@ -1,4 +1,4 @@
-"""A group of pure replicas under random faults, from one seed."""
+"""Runs a Raft group under random faults that one seed determines."""
 
 from __future__ import annotations
 
@@ -13,20 +13,20 @@ from tests.replication.raft.checker import Checker
 from tests.replication.raft.replicas import TICKS, Replica
 
 LIVELY_TICKS_MAX = 300
-"""After all faults have ended a group has a leader, and equal logs, within this."""
+"""The time after the last fault by which a group must have a leader and equal logs."""
 
 PREFERRED_TICKS_MAX = TICKS.caught_up + TICKS.hand_over_pause_max + LIVELY_TICKS_MAX
-"""After that the most preferred replica leads within this."""
+"""The further time by which the most preferred replica must lead."""
 
 
 class Faults:
-    """How likely which faults are; each run draws its own, so that runs differ.
+    """The fault rates of one run, which are themselves chosen at random.
 
-    Delays are in ticks, likelihoods are per message or per tick of the group.
+    Delays are in ticks. Probabilities are per message or per tick.
 
-    :ivar append_entries_max: how many entries an append carries: with few, those of
-        old terms arrive without those of the newest.
-    :ivar window_messages_max: how many appends may be under way to one follower.
+    :ivar append_entries_max: the entries per append. With few, entries of old terms
+        arrive without any of the current term.
+    :ivar window_messages_max: the appends in flight to one follower.
     """
 
     def __init__(self, random: Random) -> None:
@@ -54,7 +54,7 @@ class Faults:
 
 
 class Turmoil:
-    """One run: some time with faults, then peace."""
+    """One run: a period with faults, followed by one without."""
 
     def __init__(self, seed: int) -> None:
         self.random = Random(seed)
@@ -83,26 +83,26 @@ class Turmoil:
     # --- the run --------------------------------------------------------------------
 
     def rage(self, ticks: int) -> None:
-        """Let time pass with faults."""
+        """Run for ``ticks`` while injecting faults."""
         end = self.now + ticks
         self._at(1.0, self._trouble, end)
         self._run_until(end)
 
     def calm(self) -> None:
-        """End all faults, and see the group recover."""
+        """End all faults, and check that the group recovers."""
         faults = self.faults
         faults.loss = faults.duplication = 0.0
         faults.delay, faults.disk_delay = 0.1, 0.1
         self._cut.clear()
         for name in sorted(self._stopped):
             self._restart(name)
-        # What was lost while nobody noticed must be found to be lost, too.
+        # Sometimes skip reconnecting: lost messages must also be detected by timeouts.
         if self.random.random() < 0.5:
             self._reconnect_all()
         self._run_until(self.now + LIVELY_TICKS_MAX)
         leader = self._only_leader()
         self._propose(leader)
-        # Messages overtake each other even now, which may cost an election timeout.
+        # Messages can still be reordered, which may cost an election timeout.
         self._run_until(self.now + 3 * TICKS.election)
         self._check_equal(leader)
         if self.lexical:
@@ -152,7 +152,7 @@ class Turmoil:
     # --- faults and requests --------------------------------------------------------
 
     def _trouble(self, end: float) -> None:
-        """Once a tick: whatever happens to the group."""
+        """Inject one tick's faults and requests."""
         if self.now + 1 <= end:
             self._at(1.0, self._trouble, end)
         chance, faults = self.random.random, self.faults
@@ -181,7 +181,7 @@ class Turmoil:
             if raft.leader not in (None, name) and chance() < faults.hint:
                 raft.leader_crashed(raft.leader or "")
             if not raft.leads and chance() < faults.usurpation:
-                # Safety must not hang on pre-votes, leases or time-outs.
+                # Safety must not depend on pre-votes, leases or timeouts.
                 raft.become_candidate(handed_over=True)
             if chance() < faults.stall:
                 raft.loop_was_held()
@@ -201,7 +201,7 @@ class Turmoil:
         self._settle(leader)
 
     def _partition(self) -> None:
-        """Cut the group in two, one way or both, or some links of it."""
+        """Partition the group in one or both directions, or cut random links."""
         side = [name for name in self.names if self.random.random() < 0.5]
         kind = self.random.choice(("both ways", "one way", "links"))
         for one in self.names:
@@ -272,7 +272,7 @@ class Turmoil:
         return self.faults.delay * self.random.random()
 
     def _settle(self, name: str) -> None:
-        """Do all that a driver does after a step."""
+        """Process a replica's output and Ready, as the driver would."""
         replica = self.replicas[name]
         self._send(replica, replica.speak())
         for read in replica.raft.output.confirmed_reads:

@@ -1,4 +1,4 @@
-"""How scripts write down messages and entries."""
+"""Formats messages and entries for the scripts' output."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ COMMAND_CHARACTERS_MAX = 30
 
 
 def entries(listed: tuple[Entry, ...]) -> str:
-    """``3/2:"x"``: index, term, command."""
+    """Format entries as ``index/term:command``, such as ``3/2:"x"``."""
 
     def command(entry: Entry) -> str:
         text = bytes(entry.command).decode()
@@ -30,7 +30,7 @@ def entries(listed: tuple[Entry, ...]) -> str:
 
 
 def described(message: PeerMessage) -> str:
-    """One message in the words of the scripts."""
+    """Format one message."""
     name = type(message).__name__
     head = f"{name} term={message.term}"
     match message:

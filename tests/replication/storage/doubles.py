@@ -1,4 +1,4 @@
-"""A machine small enough to check by hand, and a disk without threads."""
+"""A trivial state machine and a disk without threads, for storage tests."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk
     from cartnet.replication.objects.machine import Answer, Machine
 
-# Two libraries in one process do not see each other's locks.
+# Use the product's SQLite library, because two libraries do not share locks.
 sqlite: Any = importlib.import_module(library()[0])
 
 OWNER = Owner(
@@ -44,7 +44,7 @@ class Contents(msgspec.Struct, frozen=True):
 
 
 class Till:
-    """Adds every command, a JSON integer, to one sum, and counts the commands."""
+    """A state machine that sums and counts its commands, which are JSON integers."""
 
     kinds = (Group, Contents)
 
@@ -68,7 +68,7 @@ def entry(index: int, term: int = 1, command: bytes = b"1") -> Entry:
 
 
 def numbered(first: int, last: int, term: int = 1) -> tuple[Entry, ...]:
-    """Entries whose command is their own index."""
+    """Return entries whose commands are their own indexes."""
     return tuple(
         entry(index, term, str(index).encode()) for index in range(first, last + 1)
     )
@@ -98,7 +98,7 @@ class InlineWorker:
             return fail()
 
     def interrupt(self) -> None:
-        """No statement is ever in hand when somebody else runs."""
+        """Do nothing, because no statement can be running during this call."""
 
     def close(self) -> Deferred[None]:
         self._connection.close()
@@ -106,7 +106,7 @@ class InlineWorker:
 
 
 class InlineDisk:
-    """Real files, no threads; ``wrap`` may put something around each writer."""
+    """A disk with real files but no threads. ``wrap`` wraps each write connection."""
 
     def __init__(self, wrap: Callable[[Any], Any] = lambda connection: connection):
         self._wrap = wrap
@@ -114,8 +114,7 @@ class InlineDisk:
 
     def open(self, path: Path, *, read_only: bool) -> InlineWorker:
         connection = sqlite.connect(path, isolation_level=None)
-        # Faults are injected where statements begin and end; syncing would add
-        # nothing but time.
+        # Syncing would only cost time, because faults are injected between statements.
         set_up = partial(connection.execute, "PRAGMA journal_mode = WAL")
         worker = InlineWorker(
             connection if read_only else self._wrap(connection), set_up
@@ -130,11 +129,11 @@ class InlineDisk:
         return join_marker.read(path)
 
     def rest(self) -> None:
-        """There is one thread."""
+        """Do nothing, because there is only one thread."""
 
 
 def read_flushed(store: Storage, query: Callable[[Any], Any]) -> Deferred[Any]:
-    """Run a query over tables that hold all that was applied."""
+    """Flush the storage, then run a query."""
     if store.flushed:
         return store.read(query)
     return store.flush().addCallback(lambda _: store.read(query))

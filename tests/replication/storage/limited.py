@@ -1,4 +1,4 @@
-"""A process that is out of something: for as long as a ``with`` block lasts."""
+"""Context managers that make the process run out of a resource."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 @contextmanager
 def no_descriptors() -> Iterator[None]:
-    """Let no file be opened."""
+    """Make opening any file fail."""
     free = os.dup(0)
     os.close(free)
     with _limited(resource.RLIMIT_NOFILE, free):
@@ -19,7 +19,7 @@ def no_descriptors() -> Iterator[None]:
 
 @contextmanager
 def no_room(above: int) -> Iterator[None]:
-    """Let no file grow beyond so many bytes."""
+    """Make writes fail beyond a file size of ``above`` bytes."""
     with _limited(resource.RLIMIT_FSIZE, above):
         yield
 

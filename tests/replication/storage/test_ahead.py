@@ -1,4 +1,4 @@
-"""Entries are applied ahead of the disk, and the tables follow in their own time."""
+"""Tests of applying entries before they are logged and flushed."""
 
 from __future__ import annotations
 
@@ -13,8 +13,6 @@ from tests.replication.storage.test_transaction import Cut, CutOff, StorageCase
 
 class AheadTests(StorageCase):
     def test_any_order(self):
-        """Wherever it crashes, the file's tables are those of a part of its log, with
-        each digest of that part."""
         self.patch(digest, "DIGEST_ENTRIES", 5)
         for seed in range(40):
             path = self.folder / f"{seed}.db"
@@ -34,7 +32,7 @@ class AheadTests(StorageCase):
             self.ended(store)
 
     def wander(self, store, random):
-        """Do as a follower might, whose leader has contradicted its entries 2 to 9."""
+        """Act randomly as a follower whose entries 2 to 9 the leader replaces."""
         done = self.successResultOf
         done(store.write(Write(HardState(2), numbered(1, 9), commit_index=1)))
         written = applied = 1
@@ -57,7 +55,6 @@ class AheadTests(StorageCase):
                     self.assertEqual(done(store.flush()).flushed_index, applied)
 
     def test_lives_go_first(self):
-        """Nothing is answered with the help of a start that a crash might forget."""
         disk = InlineDisk()
         store = storage(self.path, disk)
         self.successResultOf(store.open())
@@ -79,7 +76,6 @@ class AheadTests(StorageCase):
         self.ended(store)
 
     def test_failed_append(self):
-        """An append is one statement; after one that has failed nothing is written."""
         connections = []
 
         def wrap(connection):

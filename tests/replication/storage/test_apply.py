@@ -1,4 +1,4 @@
-"""Tables that a later version has changed, on every way that leads there."""
+"""Tests of schema migrations, through the log and through snapshots."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def version(cursor: Cursor) -> int:
 
 
 class ApplyingTests(SynchronousTestCase):
-    """A shard's replica, before and after an upgrade."""
+    """A shard replica before and after a migration."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -82,21 +82,19 @@ class ApplyingTests(SynchronousTestCase):
         return self.successResultOf(read_flushed(store or self.store, query))
 
     def assert_sound(self, store: Storage | None = None) -> None:
-        """A count of all rows finds what was kept as rows changed."""
+        """Assert that a scrub finds the tables equal to their digest."""
         found = self.successResultOf((store or self.store).recount())
         self.assertIsNone(found.difference)
 
     def order(self, index: int) -> None:
-        """Begin an order that has a value in the new column."""
+        """Begin an order that sets a column added by a migration."""
         self.apply(*commands(BeginCheckout("session", None, None, 1), first=index))
 
     def test_begins_as_the_first_release(self) -> None:
-        """A fresh file has the first release's tables: the log changes them."""
         self.assertEqual(self.recovered.version, versions.FIRST)
         self.assertEqual(self.read(rows("machine")), [(1, None, 0)])
 
     def test_upgrade(self) -> None:
-        """An entry adds the columns; what is in them counts from then on."""
         self.apply(*commands(*SHOPPING))
         written = self.apply(entry(5, 1, UPGRADE))
         self.assertEqual(written.version, versions.NEWEST)
@@ -109,7 +107,6 @@ class ApplyingTests(SynchronousTestCase):
         self.assert_sound()
 
     def test_twice(self) -> None:
-        """Two leaders may have proposed it: the second entry changes nothing."""
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         before = self.read(digest.digest_at)[1]
 
@@ -118,7 +115,6 @@ class ApplyingTests(SynchronousTestCase):
         self.assertEqual(self.read(digest.digest_at), (6, before))
 
     def test_rows_from_before(self) -> None:
-        """New columns change no row: of the digest only the version is news."""
         self.apply(*commands(*SHOPPING, BeginCheckout("session", None, None)))
         orders = self.read(rows("orders"))
         self.apply(entry(6, 1, UPGRADE))
@@ -134,7 +130,6 @@ class ApplyingTests(SynchronousTestCase):
         )
 
     def test_one_version_after_the_other(self) -> None:
-        """Whoever comes by way of an older version has the same tables in the end."""
         steps = range(versions.FIRST + 1, versions.NEWEST + 1)
         other, _ = self.opened("other")
         self.apply(*commands(*SHOPPING))
@@ -150,7 +145,6 @@ class ApplyingTests(SynchronousTestCase):
         self.assertEqual(self.read(columns), self.read(columns, other))
 
     def test_restart(self) -> None:
-        """The file opens again, at its version, with all its rows."""
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         self.order(6)
         self.successResultOf(self.store.close())
@@ -161,7 +155,6 @@ class ApplyingTests(SynchronousTestCase):
         self.assert_sound()
 
     def test_snapshot(self) -> None:
-        """A replica that is behind the upgrade gets its tables by a snapshot."""
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         self.order(6)
         copy = self.successResultOf(self.store.snapshot())
@@ -184,7 +177,6 @@ class ApplyingTests(SynchronousTestCase):
         self.opened("behind")
 
     def test_columns(self) -> None:
-        """A table has the columns of its struct, in their order."""
         self.apply(entry(1, 1, UPGRADE))
 
         found = self.read(columns)
@@ -195,7 +187,7 @@ class ApplyingTests(SynchronousTestCase):
 
 
 def columns(cursor: Cursor) -> dict[str, list[str]]:
-    """The names of all tables' columns."""
+    """Return the column names of each state table."""
     found = {}
     for table in schema.machine_tables(cursor):
         cursor.execute(f"PRAGMA table_info({table})")
@@ -204,10 +196,7 @@ def columns(cursor: Cursor) -> dict[str, list[str]]:
 
 
 class FormatTests(SynchronousTestCase):
-    """What a file says of itself."""
-
     def test_an_older_file(self) -> None:
-        """Opening it makes it one of this release's; its tables stay as they are."""
         path = Path(self.mktemp())
         store = storage(path, InlineDisk())
         self.successResultOf(store.open())

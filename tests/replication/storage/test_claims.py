@@ -1,4 +1,4 @@
-"""Whether a replica may start on a file, and what it says when it may not."""
+"""Tests of locking a database and checking its owner at start-up."""
 
 from __future__ import annotations
 
@@ -40,14 +40,14 @@ class ClaimCase(SynchronousTestCase):
         self.path = self.folder / "s1r0.db"
 
     def made(self, owner: Owner = OWNER) -> None:
-        """Make a database of ``owner``, and close it."""
+        """Create and close a database that belongs to ``owner``."""
         store = storage(self.path, InlineDisk(), owner=owner)
         store.claim()
         self.successResultOf(store.open())
         self.successResultOf(store.close())
 
     def refused(self, owner: Owner = OWNER) -> str:
-        """Claim the file in vain; return the one line that says why."""
+        """Assert that the claim fails, and return the error message."""
         store = storage(self.path, InlineDisk(), owner=owner)
         line = str(self.assertRaises(StartError, store.claim))
         self.assertNotIn("\n", line)
@@ -56,7 +56,7 @@ class ClaimCase(SynchronousTestCase):
         return line
 
     def claimed(self, owner: Owner = OWNER) -> None:
-        """Claim the file, and give it back."""
+        """Claim the database and release it again."""
         store = storage(self.path, InlineDisk(), owner=owner)
         store.claim()
         self.successResultOf(store.close())
@@ -64,14 +64,12 @@ class ClaimCase(SynchronousTestCase):
 
 class ClaimTests(ClaimCase):
     def test_the_folder_is_made(self) -> None:
-        """A missing folder is made for this user alone; the file is not yet."""
         self.claimed()
 
         self.assertEqual(stat.S_IMODE(self.folder.stat().st_mode), 0o700)
         self.assertFalse(self.path.exists())
 
     def test_the_folder_outlasts_a_power_cut(self) -> None:
-        """Of each folder that was made the name is synced, in the folder above it."""
         self.path = self.folder / "deeper" / "s1r0.db"
         synced: list[int] = []
         sync = os.fsync
@@ -88,21 +86,18 @@ class ClaimTests(ClaimCase):
         self.assertEqual({folder.stat().st_ino for folder in above}, {*synced})
 
     def test_its_own_file(self) -> None:
-        """A replica's own file may be claimed again and again."""
         self.made()
 
         self.claimed()
         self.claimed()
 
     def test_an_empty_file(self) -> None:
-        """A file without a byte is a fresh database."""
         self.folder.mkdir()
         self.path.touch()
 
         self.claimed()
 
     def test_another_replica(self) -> None:
-        """A file of another replica, group or cluster is named as theirs."""
         for number, (theirs, who) in enumerate(
             (
                 (replace(OWNER, replica="s1r1"), "s1r1 of group s1 in cluster demo"),
@@ -118,7 +113,6 @@ class ClaimTests(ClaimCase):
             self.assertIn(f"belongs to replica {who}, not to replica s1r0 of", line)
 
     def test_other_members(self) -> None:
-        """A file made for other members says where they differ."""
         self.made()
         members = (("s1r0", "127.0.0.1:5005"), ("s1r2", "127.0.0.1:5007"))
 
@@ -133,7 +127,7 @@ class ClaimTests(ClaimCase):
         self.assertNotIn("127.0.0.1:5005", line)
 
     def test_more_members_than_founders(self) -> None:
-        """They are refused unless the group can have added them without this file."""
+        """The group may have added members without this replica, if it could."""
         members = tuple((f"s1r{n}", f"127.0.0.1:{5005 + n}") for n in range(4))
         more = replace(OWNER, members=members, members_hash="0")
         for count, format_, possible in (1, 6, False), (3, 2, False), (2, 6, True):
@@ -147,14 +141,14 @@ class ClaimTests(ClaimCase):
                 self.assertIn("s1r3 is no member there", self.refused(more))
                 join_marker.write(
                     self.path, 0
-                )  # Then it is a copy from before a change.
+                )  # Marks it as a copy from before a change.
             self.claimed(more)
 
     def test_under_another_name(self) -> None:
-        """A line without its ``-`` shifts the names: who has none of its files then
-        must not found the group again."""
+        """Omitting a ``-`` shifts the names, which must not cause a new bootstrap."""
         self.folder.mkdir()
-        join_marker.write(self.folder / "s1r1r0.db", 0)  # Of another shard.
+        # This belongs to another shard.
+        join_marker.write(self.folder / "s1r1r0.db", 0)
         self.claimed()
         self.assertIsNone(join_marker.read(self.path))
 
@@ -163,8 +157,6 @@ class ClaimTests(ClaimCase):
         self.assertEqual(join_marker.read(self.path), 0)
 
     def test_members_that_moved(self) -> None:
-        """Once the group has formed, its members are known by their names and files,
-        and not by their addresses."""
         self.made()
         members = (("s1r0", "127.0.0.1:5005"), ("s1r1", "10.0.0.7:5006"))
         moved = replace(OWNER, members=members, members_hash="0")
@@ -177,7 +169,6 @@ class ClaimTests(ClaimCase):
         self.claimed(moved)
 
     def test_no_database(self) -> None:
-        """A file of another kind is left alone."""
         self.folder.mkdir()
         self.path.write_bytes(b"once upon a time " * 100)
 
@@ -185,7 +176,6 @@ class ClaimTests(ClaimCase):
         self.assertEqual(self.path.read_bytes(), b"once upon a time " * 100)
 
     def test_another_programs_database(self) -> None:
-        """A SQLite file of another program is left alone."""
         self.folder.mkdir()
         connection = sqlite.connect(self.path)
         connection.execute("CREATE TABLE meta (key TEXT, value TEXT)")
@@ -194,13 +184,11 @@ class ClaimTests(ClaimCase):
         self.assertIn("not one of cartnet's", self.refused())
 
     def test_a_folder_in_its_place(self) -> None:
-        """A folder where the file should be is one clear line."""
         self.path.mkdir(parents=True)
 
         self.assertIn("unable to open database file", self.refused())
 
     def test_a_newer_format(self) -> None:
-        """A file of a later release says which release it is."""
         self.made()
         connection = sqlite.connect(self.path, isolation_level=None)
         save(connection.cursor(), "format", "9")
@@ -212,7 +200,6 @@ class ClaimTests(ClaimCase):
         self.assertIn("start it with cartnet 7.0.0", line)
 
     def test_the_former_format(self) -> None:
-        """A file without checksums says so; it is not taken for a damaged one."""
         self.made()
         connection = sqlite.connect(self.path, isolation_level=None)
         connection.execute("UPDATE meta SET value = '1' WHERE key = 'format'")
@@ -224,7 +211,7 @@ class ClaimTests(ClaimCase):
         self.assertIn("start it with the release that made it", line)
 
     def test_a_damaged_file(self) -> None:
-        """Damage that is the file's own, be it in its name, is left to its opening."""
+        """Damage, even to the owner's name, is left for ``open`` to report."""
         self.made()
         connection = sqlite.connect(self.path, isolation_level=None)
         connection.execute("UPDATE meta SET value = 's1r1' WHERE key = 'replica'")
@@ -236,7 +223,6 @@ class ClaimTests(ClaimCase):
         self.claimed()
 
     def test_an_impossible_folder(self) -> None:
-        """A folder that cannot be made is one clear line."""
         self.folder.mkdir()
         (self.folder / "file").touch()
         self.path = self.folder / "file" / "s1r0.db"
@@ -247,8 +233,6 @@ class ClaimTests(ClaimCase):
         self.assertIn("change `data` in the configuration", line)
 
     def test_another_program_writes(self) -> None:
-        """A file that another program writes to may be had, without a wait: whoever
-        opens it waits."""
         self.made()
         other = sqlite.connect(self.path, isolation_level=None)
         self.addCleanup(other.close)
@@ -257,7 +241,7 @@ class ClaimTests(ClaimCase):
         self.claimed()
 
     def test_open_checks_too(self) -> None:
-        """Without a claim, as on a simulated disk, opening finds the wrong owner."""
+        """Opening detects a wrong owner without a claim, as on a simulated disk."""
         self.made(replace(OWNER, replica="s1r1"))
 
         store = storage(self.path, InlineDisk())
@@ -269,7 +253,7 @@ class ClaimTests(ClaimCase):
 
 class LockTests(ClaimCase):
     def test_a_second_claim_in_this_process(self) -> None:
-        """Two replicas of one process cannot hold one file; the line names both."""
+        """A second claim in the same process fails, and the error names the holder."""
         store = storage(self.path, InlineDisk())
         store.claim()
 
@@ -280,10 +264,10 @@ class LockTests(ClaimCase):
         self.claimed()
 
     def test_a_second_claim_touches_nothing(self) -> None:
-        """A refused claim leaves SQLite's locks of this process in place.
+        """A failed claim leaves this process's SQLite locks in place.
 
-        Leaving WAL mode needs the database file alone, so it fails exactly while the
-        other process still sees the lock of the open storage.
+        Leaving WAL mode needs exclusive access, so it fails in another process for
+        exactly as long as the open storage holds its lock.
         """
         store = storage(self.path, InlineDisk())
         store.claim()
@@ -304,7 +288,7 @@ class LockTests(ClaimCase):
         self.assertEqual(free.stdout, "delete\n")
 
     def test_the_lock_dies_with_its_process(self) -> None:
-        """Another process's claim stands until it is killed, and no longer."""
+        """Another process's claim lasts until that process is killed."""
         with subprocess.Popen(
             [sys.executable, "-c", HOLDER, str(self.path.absolute())],
             stdin=subprocess.PIPE,
@@ -323,7 +307,7 @@ class LockTests(ClaimCase):
         self.claimed()
 
     def test_a_lock_may_be_taken_again(self) -> None:
-        """A released lock is free, and its file tells of the last holder alone."""
+        """A released lock can be retaken, and its file names only the latest holder."""
         self.folder.mkdir()
         lock, other = (FileLock(self.folder / "lock") for _ in range(2))
         lock.acquire("a much longer line than the next one")

@@ -1,4 +1,4 @@
-"""Whatever changes in storage's own tables, opening the file finds it."""
+"""Tests that opening a database detects any damage to storage's own tables."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ from tests.replication.storage.doubles import (
 )
 
 FORGOTTEN = "incoming"
-"""The own table that is emptied when a file is opened."""
+"""The table that is emptied on opening, so that damage to it does not matter."""
 
 FILE_HEAD_BYTES = 100
 HEAD_BYTES = 32
-"""Of a page, where a byte that is 0 says something, too."""
+"""The size of a page header, in which even zero bytes are significant."""
 
 
 class DamageCase(SynchronousTestCase):
@@ -50,7 +50,7 @@ class DamageCase(SynchronousTestCase):
         self.whole = self.path.read_bytes()
 
     def opened(self) -> Recovered | Failure:
-        """Open the file, as it is now."""
+        """Open and close the database, and return the state or the failure."""
         store = storage(self.path, InlineDisk())
         outcome: list[Any] = []
         store.open().addBoth(outcome.append)
@@ -59,7 +59,7 @@ class DamageCase(SynchronousTestCase):
         return recovered
 
     def assert_found(self, statement: str) -> None:
-        """Damage done by ``statement`` is found, and the file would be set aside."""
+        """Assert that the effect of ``statement`` is reported as damage."""
         self.path.write_bytes(self.whole)
         connection = sqlite.connect(self.path, isolation_level=None)
         try:
@@ -82,7 +82,6 @@ class DamageCase(SynchronousTestCase):
 
 class ColumnTests(DamageCase):
     def test_every_column(self) -> None:
-        """Another number or text, or another type, in any column of any row."""
         for table in sorted(OWN_TABLES - {FORGOTTEN}):
             # The first column is the key.
             columns = [row[1] for row in self.query(f"PRAGMA table_info({table})")]
@@ -90,7 +89,7 @@ class ColumnTests(DamageCase):
             self.assertTrue(keys, table)
             for column in columns:
                 values = [f"{column} + 100"]
-                if column not in {"one", "idx"}:  # Row numbers have but one type.
+                if column not in {"one", "idx"}:  # Row ids can only be integers.
                     values.append(f"{column} || 'x'")
                     values.append(f"CAST({column} || 'x' AS BLOB)")
                     values.append("CAST(x'ff' AS TEXT)")
@@ -103,7 +102,6 @@ class ColumnTests(DamageCase):
                         )
 
     def test_every_row(self) -> None:
-        """A row that is gone, of any table that needs it."""
         for table, rows in {
             "hard_state": "1",
             "log_base": "1",
@@ -114,11 +112,10 @@ class ColumnTests(DamageCase):
             self.assert_found(f"DELETE FROM {table} WHERE {rows}")
 
     def test_term_in_an_old_entry(self) -> None:
-        """An entry is looked at that nobody has asked for, since elections go by it."""
+        """Elections depend on terms, so even old entries are verified."""
         self.assert_found("UPDATE log SET term = 2 WHERE idx = 3")
 
     def test_vote(self) -> None:
-        """A vote that was never given, or is forgotten, is no vote."""
         self.assert_found("UPDATE hard_state SET vote = 's1r0'")
         self.assert_found("UPDATE hard_state SET vote = NULL")
         outcome = self.opened()
@@ -129,11 +126,10 @@ class ColumnTests(DamageCase):
         self.assertTrue(outcome.check(Damaged))
 
     def test_older_hard_state(self) -> None:
-        """A lost write leaves a row of hard_state from before the log's last rows: its
-        checksum is right, its term or its applied index is not."""
+        """A stale hard state with a valid checksum is detected by comparing the log."""
         for state in (
-            State(HardState(1), 5, 5),  # The log has entries of term 2,
-            State(HardState(3, "s1r1"), 1, 1),  # and is compacted through 2.
+            State(HardState(1), 5, 5),  # Behind the log's term, 2.
+            State(HardState(3, "s1r1"), 1, 1),  # Behind the log's base, 2.
         ):
             self.path.write_bytes(self.whole)
             connection = sqlite.connect(self.path, isolation_level=None)
@@ -146,7 +142,7 @@ class ColumnTests(DamageCase):
 
 
 class ByteTests(DamageCase):
-    """Whichever byte is changed: the file holds what it held, or damage is found."""
+    """Every flipped bit is either harmless or detected."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -155,7 +151,7 @@ class ByteTests(DamageCase):
         self.sound = sound
 
     def flip(self, at: int) -> Failure | None:
-        """Change a bit and open the file: return what is found."""
+        """Flip one bit and open the file. Return the failure, if there is one."""
         changed = bytearray(self.whole)
         changed[at] ^= 1 << at % 8
         self.path.write_bytes(changed)
@@ -166,7 +162,6 @@ class ByteTests(DamageCase):
         return None
 
     def test_every_byte(self) -> None:
-        """Those of own tables' pages."""
         ((size,),) = self.query("PRAGMA page_size")
         for table, page in self.query("SELECT name, rootpage FROM sqlite_master"):
             if table not in OWN_TABLES:
@@ -180,7 +175,6 @@ class ByteTests(DamageCase):
                     )
 
     def test_every_definition(self) -> None:
-        """Those of the tables' definitions, whose text Python may fail to decode."""
         ((size,),) = self.query("PRAGMA page_size")
         for at in range(FILE_HEAD_BYTES, size):
             if self.whole[at] or at < FILE_HEAD_BYTES + HEAD_BYTES:
@@ -190,7 +184,7 @@ class ByteTests(DamageCase):
                 )
 
     def test_every_byte_of_an_index(self) -> None:
-        """Those by which rows are found, though every row is right."""
+        """Damage to an index is detected, although every row is intact."""
         self.edit("CREATE INDEX by_sum ON till (sum)")
         ((page,),) = self.query(
             "SELECT rootpage FROM sqlite_master WHERE name = 'by_sum'"
@@ -198,12 +192,12 @@ class ByteTests(DamageCase):
         self.assert_sound_or_found(page)
 
     def test_every_byte_about_free_pages(self) -> None:
-        """Those that say which pages are free: one that is not would be written to."""
+        """Damage to the free list is detected, since it could reuse a live page."""
         self.edit("CREATE TABLE spare AS SELECT zeroblob(20000)", "DROP TABLE spare")
         self.assert_sound_or_found(int.from_bytes(self.whole[32:36]))
 
     def edit(self, *statements: str) -> None:
-        """Go on from the file as these leave it."""
+        """Run ``statements``, and use the result as the intact file."""
         connection = sqlite.connect(self.path, isolation_level=None)
         for statement in statements:
             connection.execute(statement)
@@ -214,7 +208,7 @@ class ByteTests(DamageCase):
         self.sound = sound
 
     def assert_sound_or_found(self, page: int) -> None:
-        """Whichever byte of ``page`` is changed."""
+        """Assert that each flipped bit in ``page`` is harmless or detected."""
         ((size,),) = self.query("PRAGMA page_size")
         self.assertGreater(page, 0)
         for at in range((page - 1) * size, page * size):
@@ -227,7 +221,7 @@ class ByteTests(DamageCase):
                     self.assertTrue(is_damage(found.value), f"{at}: {found!r}")
 
     def test_every_byte_of_the_head(self) -> None:
-        """Those of the file's head, some of which SQLite takes for what a disk does."""
+        """SQLite reports some of this damage as a disk error."""
         for at in range(FILE_HEAD_BYTES):
             found = self.flip(at)
             self.assertTrue(
@@ -237,11 +231,11 @@ class ByteTests(DamageCase):
 
 
 class Killed(Exception):
-    """The process ends here."""
+    """Simulates the process being killed."""
 
 
 class SetAsideTests(DamageCase):
-    """A file that was closed by a power cut, with its write-ahead log beside it."""
+    """A database that a power failure has left with its WAL."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -272,7 +266,6 @@ class SetAsideTests(DamageCase):
         store.set_aside()
 
     def test_whole(self) -> None:
-        """All that belongs to a file goes with it, and another is in its place."""
         held = len(self.files())
         self.assertGreater(held, 1)
 
@@ -285,7 +278,6 @@ class SetAsideTests(DamageCase):
         self.assertEqual((fresh.last_index, fresh.starts), (0, 1))
 
     def test_killed(self) -> None:
-        """Wherever it is cut short, no older copy is left in the file's place."""
         rename, renamed = Path.rename, list[Path]()
 
         def rename_once(source: Path, target: Path) -> Path:

@@ -1,4 +1,4 @@
-"""The digest of the tables: equal to a recount, whatever happened before."""
+"""Tests that the incremental digest always equals a recomputed one."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class Shelf:
         self.connection: Any = sqlite.connect(
             path, isolation_level=None, check_same_thread=False
         )
-        # Whichever thread collects it closes it.
+        # Close it in whichever thread collects this object.
         weakref.finalize(self, self.connection.close)
         self.cursor = self.connection.cursor()
         self.tables = Tables(self.cursor)
@@ -73,7 +73,6 @@ class HashTests(SynchronousTestCase):
     @given(VALUES, VALUES)
     @settings(deadline=None)
     def test_values_are_told_apart(self, one: object, other: object) -> None:
-        """Values of other types or texts give other digests, 1 and "1" among them."""
         same = type(one) is type(other) and one == other
         self.assertEqual(
             digest.row_hash(("t", one)) == digest.row_hash(("t", other)), same
@@ -83,7 +82,6 @@ class HashTests(SynchronousTestCase):
     @given(st.dictionaries(st.integers(0, 5), st.text("ab", max_size=2)), st.data())
     @settings(deadline=None)
     def test_order_and_batches(self, rows: dict[int, str], data: st.DataObject) -> None:
-        """Equal tables have equal digests, in whatever order and batches they came."""
         together, apart = Shelf(), Shelf()
         self.addCleanup(together.connection.close)
         self.addCleanup(apart.connection.close)
@@ -109,7 +107,7 @@ class FileTests(SynchronousTestCase):
         return self.shelf
 
     def edit(self, sql: str) -> None:
-        """Change the file as another program does, which knows no digests."""
+        """Change the file from another connection, bypassing the digest."""
         other = sqlite.connect(self.path, isolation_level=None)
         try:
             other.execute(sql)
@@ -117,7 +115,6 @@ class FileTests(SynchronousTestCase):
             other.close()
 
     def test_reopened(self) -> None:
-        """A file goes on where it ended, on another connection."""
         kept = self.shelf.kept()
         shelf = self.reopened()
         self.assertEqual(shelf.kept(), kept)
@@ -127,13 +124,11 @@ class FileTests(SynchronousTestCase):
         self.assertEqual(shelf.kept(), kept)
 
     def test_adopted(self) -> None:
-        """A file of a release without digests gets the digest of what it holds."""
         kept = self.shelf.kept()
         self.edit("DROP TABLE digest")
         self.assertEqual(self.reopened().kept(), kept)
 
     def test_altered_row(self) -> None:
-        """A row altered by another program is found, now and when opened."""
         self.edit("UPDATE shelf SET value = '3' WHERE value = '2'")
         difference = self.shelf.difference()
         assert difference is not None
@@ -143,7 +138,6 @@ class FileTests(SynchronousTestCase):
         self.shelf = Shelf()
 
     def test_altered_digest(self) -> None:
-        """A digest that is altered, or gone, is a difference too."""
         self.edit("UPDATE digest SET digest = substr(digest, 2) || 'x'")
         self.assertIsNotNone(self.shelf.difference())
         self.edit("DELETE FROM digest")
@@ -153,19 +147,17 @@ class FileTests(SynchronousTestCase):
             digest.digest_at(self.shelf.cursor)
 
     def test_bad_text(self) -> None:
-        """Text that is no UTF-8 is damage, not an error."""
         self.edit("UPDATE shelf SET value = CAST(x'ff' AS TEXT) WHERE value = '2'")
         difference = self.shelf.difference()
         assert difference is not None
         self.assertIn("damaged", difference)
 
     def test_own_tables(self) -> None:
-        """What is storage's own may change without a trace in the digest."""
         journal.save(self.shelf.cursor, State(HardState(9), 0, 0))
         self.assertIsNone(self.shelf.difference())
 
     def test_damaged_index(self) -> None:
-        """An index that lacks a row is found, though every row is right."""
+        """An index that lacks a row is detected, although every row is intact."""
         self.edit("CREATE INDEX by_value ON shelf (value)")
         self.edit("CREATE TABLE spare (value)")
         self.edit("CREATE INDEX spare_by_value ON spare (value)")
@@ -184,8 +176,7 @@ class FileTests(SynchronousTestCase):
         self.assertIsNotNone(self.shelf.difference())
 
     def test_every_bit(self) -> None:
-        """Whichever byte of the rows' page is altered: what can be read of the tables
-        is right, or a difference is found."""
+        """Each flipped bit in the table's page is either harmless or detected."""
         self.edit("PRAGMA journal_mode = DELETE")
         connection = sqlite.connect(self.path)
         (page,) = connection.execute(
@@ -212,7 +203,6 @@ class FileTests(SynchronousTestCase):
         self.shelf = Shelf()
 
     def test_recorded(self) -> None:
-        """Recorded digests are those of their instant; the oldest are forgotten."""
         expected = []
         tables = self.shelf.tables
         for index in range(1, DIGESTS_KEPT_MAX + 4):
@@ -232,13 +222,11 @@ class FileTests(SynchronousTestCase):
         )
 
     def test_due(self) -> None:
-        """Digests are recorded at round indexes, and at entries without a command."""
         self.assertTrue(digest.due(DIGEST_ENTRIES, b"[1]"))
         self.assertTrue(digest.due(3, journal.NULL_COMMAND))
         self.assertFalse(digest.due(3, b"[1]"))
 
     def test_recount_ends(self) -> None:
-        """A recount that is not wanted any more ends with what its check raises."""
 
         class Enough(Exception):
             pass

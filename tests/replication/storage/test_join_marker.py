@@ -1,4 +1,4 @@
-"""The mark beside a database."""
+"""Tests of the join marker."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The log's tables against a list."""
+"""Tests of the tables that store the log."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def fresh() -> sqlite3.Connection:
 
 
 class JournalModel(RuleBasedStateMachine):
-    """Appends, contradictions, commits and restarts, on tables and on a list."""
+    """Applies appends, truncations, commits and restarts to the tables and a list."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -125,14 +125,13 @@ class JournalTests(SynchronousTestCase):
         self.cursor: Any = connection.cursor()
 
     def test_equals_a_list(self) -> None:
-        """Whatever is appended, contradicted, committed and reloaded reads back."""
+        """The tables match a list after any sequence of operations."""
         run_state_machine_as_test(
             JournalModel,
             settings=examples(60, stateful_step_count=25),
         )
 
     def test_a_committed_entry_stays(self) -> None:
-        """Dropping a committed entry is our own mistake, and stops the replica."""
         journal.append(self.cursor, numbered(1, 5), 0)
 
         self.assertRaises(AssertionError, journal.append, self.cursor, [entry(3, 2)], 3)
@@ -141,7 +140,6 @@ class JournalTests(SynchronousTestCase):
         self.assertEqual(journal.last(self.cursor), (4, 2))
 
     def test_rows_are_cut(self) -> None:
-        """What came together shares a row, which compaction and conflicts may cut."""
         journal.append(self.cursor, numbered(1, 9), 0)
         self.assertEqual(self.cursor.execute("SELECT idx FROM log").fetchall(), [(9,)])
 
@@ -156,7 +154,6 @@ class JournalTests(SynchronousTestCase):
         self.assertEqual(terms, [None, 1, 1, 1, 2, 2, None])
 
     def test_no_holes(self) -> None:
-        """Entries that do not join on are never written."""
         journal.append(self.cursor, numbered(1, 2), 0)
 
         for wrong in ([entry(4)], [entry(3), entry(5)], [entry(3, term=0)]):
@@ -165,7 +162,7 @@ class JournalTests(SynchronousTestCase):
         self.assertEqual(journal.last(self.cursor), (2, 1))
 
     def test_damage_is_noticed(self) -> None:
-        """A changed command, term or position is refused with the entry's index."""
+        """A changed command, term or index raises an error that names the entry."""
         for damage in (
             "UPDATE log SET command = X'30' WHERE idx = 2",
             "UPDATE log SET term = 2 WHERE idx = 2",
@@ -184,14 +181,14 @@ class JournalTests(SynchronousTestCase):
             self.assertEqual(len(journal.entries(self.cursor, 1, 1, 1000)), 1)
 
     def test_a_damaged_tail_is_noticed(self) -> None:
-        """What goes into the cache at start is checked too."""
+        """The entries that are cached at start-up are verified too."""
         journal.append(self.cursor, numbered(1, 3), 0)
         self.cursor.execute("UPDATE log SET command = X'30' WHERE idx = 3")
 
         self.assertRaises(Damaged, journal.tail, self.cursor, 10, 1000)
 
     def test_the_checksum_covers_the_position(self) -> None:
-        """The same command at another index or in another term sums differently."""
+        """The same command has a different checksum at another index or term."""
         sums = {
             journal.checksum(index, term, b"null")
             for index in range(20)

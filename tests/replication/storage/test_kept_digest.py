@@ -1,4 +1,4 @@
-"""The digest in a replica's storage: recorded, kept, held against the tables."""
+"""Tests of how ``Storage`` records digests and scrubs its tables."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from tests.replication.storage.test_transaction import Cut, CutOff
 
 
 def edit(path: Path, sql: str) -> None:
-    """Change the file as another program does."""
+    """Change the file from another connection, bypassing the digest."""
     connection = sqlite.connect(path, isolation_level=None)
     try:
         connection.execute(sql)
@@ -59,8 +59,6 @@ class DigestCase(SynchronousTestCase):
 
 class RecordedTests(DigestCase):
     def test_within_a_batch(self) -> None:
-        """What is recorded is the digest after just that entry, however many are
-        applied in its transaction."""
         self.patch(digest, "DIGEST_ENTRIES", 64)
         entries = numbered(1, digest.DIGEST_ENTRIES + 5)
         together = self.opened("together.db")
@@ -81,7 +79,6 @@ class RecordedTests(DigestCase):
         self.assertNotEqual(last, value)
 
     def test_markers(self) -> None:
-        """An entry without a command has the digest recorded, and changes none."""
         store = self.opened("s1r0.db")
         written = self.written(
             store,
@@ -98,8 +95,6 @@ class RecordedTests(DigestCase):
 
 class CutTests(DigestCase):
     def test_every_statement(self) -> None:
-        """Cut off at any statement of a write, the digest is that of the tables, and
-        whoever goes on ends where one does who was never cut off."""
         before = Write(HardState(1), numbered(1, 3), 2, flush=True)
         write = Write(None, (entry(4, 1, NULL_COMMAND), *numbered(5, 6)), 6, flush=True)
         whole = self.opened("whole.db")
@@ -124,7 +119,7 @@ class CutTests(DigestCase):
                 break
             self.failureResultOf(result, Cut)
             self.successResultOf(store.close())
-            again = self.opened(name)  # Fails where digest and tables differ.
+            again = self.opened(name)  # Fails if the digest does not match.
             state = self.successResultOf(read_flushed(again, digest.compare))
             self.assertIsNone(state.difference)
             self.written(again, Write(commit_index=2))
@@ -139,7 +134,6 @@ class CutTests(DigestCase):
 
 class DamagedTests(DigestCase):
     def test_opened(self) -> None:
-        """A file that was altered while it was closed does not open."""
         store = storage(self.folder / "s1r0.db", InlineDisk())
         self.successResultOf(store.open())
         self.written(store, Write(HardState(1), numbered(1, 3), 3))
@@ -151,8 +145,6 @@ class DamagedTests(DigestCase):
         self.successResultOf(store.close())
 
     def test_recounted(self) -> None:
-        """A file that is altered while it is open is found by a recount, and goes on
-        being found whatever is applied meanwhile."""
         store = self.opened("s1r0.db")
         self.written(store, Write(HardState(1), numbered(1, 3), 2, flush=True))
         counted = self.successResultOf(store.recount())
@@ -168,7 +160,7 @@ def threaded_disk() -> ThreadedDisk:
 
 
 class ThreadedTests(TestCase):
-    """With the real disk: threads, and a connection of its own for each recount."""
+    """Scrubs on a real disk, each with its own thread and connection."""
 
     async def opened(self) -> tuple[Storage, Path]:
         path = Path(self.mktemp()).absolute()
@@ -178,7 +170,6 @@ class ThreadedTests(TestCase):
         return store, path
 
     def test_recounted(self) -> Deferred[None]:
-        """A recount runs beside writes, and sees one moment of the file."""
 
         async def test() -> None:
             store, path = await self.opened()
@@ -196,7 +187,6 @@ class ThreadedTests(TestCase):
         return Deferred.fromCoroutine(test())
 
     def test_closed(self) -> Deferred[None]:
-        """Closing ends a recount, or lets it end."""
 
         async def test() -> None:
             store, _ = await self.opened()
@@ -209,7 +199,6 @@ class ThreadedTests(TestCase):
         return Deferred.fromCoroutine(test())
 
     def test_crashed(self) -> Deferred[None]:
-        """A crash waits for no recount, and nobody hears of one."""
 
         async def test() -> None:
             store, path = await self.opened()

@@ -1,4 +1,4 @@
-"""Small files are read row by row when they are opened, large ones later."""
+"""Tests that small databases are scrubbed on opening, and large ones later."""
 
 from __future__ import annotations
 
@@ -28,8 +28,6 @@ from tests.replication.storage.doubles import entry, numbered, sqlite, storage
 
 
 class StartTests(TestCase):
-    """When the tables are held against their digest at a start."""
-
     timeout = 20
 
     @override
@@ -37,7 +35,7 @@ class StartTests(TestCase):
         self.path = Path(self.mktemp()) / "s1r0.db"
 
     async def opened(self) -> tuple[Storage, bool]:
-        """Open the file; say whether its tables were read for that."""
+        """Open the database, and also return whether it was scrubbed."""
         store = storage(self.path, ThreadedDisk(reactor))
         self.addCleanup(store.crash)
         store.claim()
@@ -69,7 +67,6 @@ class StartTests(TestCase):
         self.assertEqual((read, store.unchecked), (True, False))
 
     async def test_small_and_changed(self) -> None:
-        """Pages that are free make no file a large one."""
         await (await self.written()).close()
         self.edit(
             f"CREATE TABLE former AS SELECT zeroblob({CHECKED_FIRST_BYTES_MAX})",
@@ -81,7 +78,6 @@ class StartTests(TestCase):
             await self.opened()
 
     async def test_large(self) -> None:
-        """It is unchecked until a recount has found it right."""
         await self.large()
 
         store, read = await self.opened()
@@ -99,7 +95,6 @@ class StartTests(TestCase):
         self.assertTrue(store.unchecked)
 
     async def test_large_with_another_term(self) -> None:
-        """All but the machine's tables is checked at once, whatever the size."""
         await self.large()
         self.edit("UPDATE hard_state SET term = 7")
 
@@ -107,7 +102,6 @@ class StartTests(TestCase):
             await self.opened()
 
     async def test_one_at_a_time(self) -> None:
-        """Who is closed while another's tables are read does not begin with its own."""
         stores = []
         for name in ("s1r0", "s1r1"):
             self.path = self.path.with_name(f"{name}.db")

@@ -1,4 +1,4 @@
-"""What a reader has found stays in memory, unless it may be old by then."""
+"""Tests that a reader's objects are cached unless they may be stale."""
 
 import pytest
 from msgspec.json import encode
@@ -25,7 +25,7 @@ def total(objects):
 
 @pytest.fixture
 def reading(tmp_path):
-    """A storage whose reader has read an empty till, and what lets it say so."""
+    """Yield a storage with a read in progress, and a function that completes it."""
     disk = InlineDisk()
     store = storage(tmp_path / "till.db", disk)
     store.open()
@@ -76,7 +76,7 @@ def test_made_up_sessions_take_no_room(tmp_path):
 
 
 def test_read_ahead_in_small_steps():
-    """A user with many keys is a step's work alone; an add then needs no table."""
+    """A user with many keys takes a whole step, and later adds hit the cache."""
     shard = feeding.shard()
     sessions = [shard.log_in(name) for name in ("ada", "bob")]
     for number in range(KEYS_PER_USER_MAX):

@@ -1,4 +1,4 @@
-"""Damage to the tables' definitions is found when the file is opened."""
+"""Tests that damage to table definitions is detected."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.replication.storage.doubles import OWNER
 
 
 class SchemaTests(SynchronousTestCase):
-    """A file whose definitions have been kept."""
+    """A database with a stored copy of its definitions."""
 
     def setUp(self) -> None:
         self.connection = sqlite3.connect(":memory:", isolation_level=None)
@@ -24,7 +24,7 @@ class SchemaTests(SynchronousTestCase):
         schema.keep(self.cursor)
 
     def flip(self, table: str, old: str, new: str) -> None:
-        """Change a definition as a disk does: behind SQLite's back."""
+        """Corrupt a table's definition by editing ``sqlite_master`` directly."""
         self.cursor.execute("PRAGMA writable_schema = ON")
         self.cursor.execute(
             "UPDATE sqlite_master SET sql = REPLACE(sql, ?, ?), name = REPLACE(name,"
@@ -40,37 +40,31 @@ class SchemaTests(SynchronousTestCase):
             schema.check(self.cursor)
 
     def test_sound(self) -> None:
-        """Sound definitions pass, with an index that came later."""
         self.cursor.execute("CREATE INDEX by_term ON log (term)")
 
         schema.check(self.cursor)
 
     def test_column(self) -> None:
-        """A column of another name is damage."""
         self.flip("log", "command", "colmand")
 
         self.assert_damaged("log")
 
     def test_table(self) -> None:
-        """A table of another name is damage, though it could be made anew."""
         self.flip("hard_state", "hard_state", "hard_stave")
 
         self.assert_damaged("hard_state")
 
     def test_new_table(self) -> None:
-        """So is one that nobody has made."""
         self.cursor.execute("CREATE TABLE later (x)")
 
         self.assert_damaged("later")
 
     def test_meta(self) -> None:
-        """So is what the definitions themselves are kept in."""
         self.flip("meta", "value", "valve")
 
         self.assert_damaged("meta")
 
     def test_dropped_digests(self) -> None:
-        """What an operator may drop may be missing."""
         self.cursor.execute("DROP TABLE digest")
 
         schema.check(self.cursor)

@@ -1,4 +1,4 @@
-"""Tables as they are copied out, and put in place of others."""
+"""Tests of taking and installing snapshots."""
 
 from __future__ import annotations
 
@@ -28,7 +28,6 @@ from tests.replication.storage.limited import no_room
 
 class TakeTests(SynchronousTestCase):
     def test_cut_off(self) -> None:
-        """A copy that cannot be finished leaves no file open."""
         path = Path(self.mktemp())
         store = storage(path, InlineDisk())
         self.successResultOf(store.open())
@@ -49,8 +48,6 @@ class TakeTests(SynchronousTestCase):
         self.assertEqual([file.closed for file in files], [True])
 
     def test_no_room(self) -> None:
-        """A copy for which the disk has no room fails when it is made, not where a
-        part of it is sent."""
         path = Path(self.mktemp())
         store = storage(path, InlineDisk())
         self.successResultOf(store.open())
@@ -69,7 +66,7 @@ class TakeTests(SynchronousTestCase):
 
 
 class InstallTests(SynchronousTestCase):
-    """The rows of one file, on their way to another that holds less."""
+    """Installing one database's snapshot in another that is behind it."""
 
     def setUp(self) -> None:
         folder = Path(self.mktemp())
@@ -94,7 +91,7 @@ class InstallTests(SynchronousTestCase):
         return store
 
     def install(self, *parts: bytes, expected: str | None = None) -> bool:
-        """Install what came in place of the copy's parts."""
+        """Stage ``parts`` instead of the snapshot's own, and install them."""
         for number, part in enumerate(parts):
             self.successResultOf(self.store.stage(number, part))
         copy = self.copy
@@ -109,7 +106,7 @@ class InstallTests(SynchronousTestCase):
         )
 
     def assert_holds(self, total: int, count: int) -> None:
-        """The file is sound, and holds ``count`` commands."""
+        """Assert that the database is intact and has applied ``count`` commands."""
         self.assertEqual(
             self.successResultOf(read_flushed(self.store, till)), (total, count)
         )
@@ -117,7 +114,6 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual((found.applied_index, found.difference), (count, None))
 
     def test_sound(self) -> None:
-        """Rows that fit their digest are in place, and so are the founders."""
         self.assertTrue(self.install(self.copy.part(0)))
 
         self.assert_holds(15, 5)
@@ -128,7 +124,6 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual((recovered.base_index, recovered.last_index), (5, 5))
 
     def test_rows_that_no_table_takes(self) -> None:
-        """They are dropped, however well they fit their digest, and all else stays."""
         unfit: tuple[Any, ...] = (
             [("till", [[1, None, 5]])],
             [("till", [[1, 16]])],
@@ -142,8 +137,6 @@ class InstallTests(SynchronousTestCase):
         self.assertTrue(self.install(self.copy.part(0)))
 
     def test_a_later_releases_table(self) -> None:
-        """A snapshot may name a table that is not here, as long as it is empty: only a
-        later version's commands fill it."""
         rows = [("machine", [[1, None, 0]]), ("till", [[1, 16, 5]]), ("wishes", [])]
 
         self.assertTrue(self.install_digested(rows))
@@ -151,7 +144,7 @@ class InstallTests(SynchronousTestCase):
         self.assert_holds(16, 5)
 
     def install_digested(self, tables: Any) -> bool:
-        """Install rows under the very digest that they have."""
+        """Install ``tables`` with the digest that matches them."""
         hashes = [
             digest.row_hash((name, *row)) for name, rows in tables for row in rows
         ]
@@ -159,7 +152,6 @@ class InstallTests(SynchronousTestCase):
         return self.install(msgspec.json.encode(tables), expected=total)
 
     def test_no_rows_at_all(self) -> None:
-        """What is no table is dropped like any other difference."""
         for part in (
             b'{"till":1}',
             b'[["till",[[1.5,[]]]]]',
@@ -169,8 +161,6 @@ class InstallTests(SynchronousTestCase):
         self.assert_holds(3, 2)
 
     def test_ended(self) -> None:
-        """An installation looks between tables and parts whether it is still wanted;
-        one that has ended leaves the file as it was."""
         for wanted in (0, 1, 2):
             looks = iter(range(wanted))
 
@@ -188,8 +178,6 @@ class InstallTests(SynchronousTestCase):
             self.assert_holds(3, 2)
 
     def test_unsound(self) -> None:
-        """Rows unlike their digest, or unlike any that a table takes, change nothing:
-        the file goes on, with all that it held, and takes what is sound."""
         for row in ([1, 16, 5], [1, None, 5]):
             unsound = msgspec.json.encode([("till", [row])])
             self.assertFalse(self.install(unsound), row)

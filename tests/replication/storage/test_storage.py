@@ -1,4 +1,7 @@
-"""Storage on real threads: order, fences, ends. Conditions are waited for, not time."""
+"""Tests of ``Storage`` on real threads: ordering, fencing, closing and crashes.
+
+The tests wait for conditions, never for a fixed time.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +53,7 @@ ENDLESS = (
 
 
 def endless(cursor: Any, reached: Callable[[], None]) -> None:
-    """Run a query that never ends; ``reached`` is called once it is in hand."""
+    """Run a query that never ends, and call ``reached`` once it is running."""
 
     def each(number: int) -> int:
         if number == 2:
@@ -63,7 +66,7 @@ def endless(cursor: Any, reached: Callable[[], None]) -> None:
 
 
 class Signal:
-    """Said in any thread, heard in the reactor's."""
+    """A callable for any thread that fires a Deferred in the reactor thread."""
 
     def __init__(self) -> None:
         self.heard: Deferred[None] = Deferred()
@@ -75,7 +78,7 @@ class Signal:
 
 
 class Holding(Till):
-    """A till that stops at the command 0 until it is let go."""
+    """A state machine that blocks on the command 0 until it is released."""
 
     def __init__(self) -> None:
         self.reached = Signal()
@@ -90,7 +93,7 @@ class Holding(Till):
 
 
 class Endless(Till):
-    """A till whose command 0 never ends by itself."""
+    """A state machine that runs an endless query on the command 0."""
 
     def __init__(self) -> None:
         self.reached = Signal()
@@ -119,7 +122,7 @@ class StorageCase(TestCase):
 
     def claimed(self, machine: Till | None = None) -> Storage:
         store = storage(self.path, self.disk, machine)
-        # A test that fails leaves no thread that would keep the process alive.
+        # Even a failing test must not leave a thread that keeps the process alive.
         self.addCleanup(store.crash)
         if isinstance(machine, Holding):
             self.addCleanup(machine.let_go.set)
@@ -131,7 +134,7 @@ class StorageCase(TestCase):
         return store, await store.open()
 
     async def total(self) -> tuple[int, int]:
-        """Open the file anew and return the till's sum and number of commands."""
+        """Reopen the database, and return the sum and the number of commands."""
         store, _ = await self.opened()
         found = await read_flushed(store, till)
         await store.close()
@@ -140,7 +143,7 @@ class StorageCase(TestCase):
 
 class ThreadedTests(StorageCase):
     async def test_round_trip(self) -> None:
-        """What was written is read beside the writer, and after a restart."""
+        """Written data can be read back, both at once and after a restart."""
         store, fresh = await self.opened()
         written = await store.write(Write(HardState(1, "s1r0"), numbered(1, 5), 4))
         self.assertEqual(written.applied_index, 4)
@@ -156,7 +159,7 @@ class ThreadedTests(StorageCase):
         await store.close()
 
     async def test_writes_keep_their_order(self) -> None:
-        """Writes asked for without waiting commit one behind the other."""
+        """Pipelined writes commit in the order in which they were requested."""
         store, _ = await self.opened()
 
         written: list[Written] = await gatherResults(
@@ -168,7 +171,7 @@ class ThreadedTests(StorageCase):
         await store.close()
 
     async def test_the_files_are_private(self) -> None:
-        """Database, WAL and lock are this user's alone, and the file is in WAL mode."""
+        """The database uses WAL mode, and only the owner can read its files."""
         store, _ = await self.opened()
         await store.write(Write(HardState(1)))
 
@@ -203,7 +206,6 @@ class ThreadedTests(StorageCase):
         await store.close()
 
     async def test_a_query_sees_one_moment(self) -> None:
-        """A write between two statements of a query is not seen by the second."""
         store, _ = await self.opened()
         first, reached, written = Signal(), threading.Event(), []
         self.addCleanup(reached.set)
@@ -228,7 +230,6 @@ class ThreadedTests(StorageCase):
         await store.close()
 
     async def test_a_cancelled_query_is_forgotten(self) -> None:
-        """Its caller hears at once; the query's end troubles nobody."""
         store, _ = await self.opened()
         started, go_on = Signal(), threading.Event()
         self.addCleanup(go_on.set)
@@ -248,7 +249,6 @@ class ThreadedTests(StorageCase):
         await store.close()
 
     async def test_a_failed_write_ends_the_writing(self) -> None:
-        """Writes behind a failed one fail too, since they rely on it."""
         store, _ = await self.opened()
         bad = store.write(Write(HardState(1), (entry(1, 1, b"oops"),), 1))
         behind = store.write(Write(HardState(1)))
@@ -265,7 +265,6 @@ class ThreadedTests(StorageCase):
 
 class CloseTests(StorageCase):
     async def test_close_finishes_what_is_in_hand(self) -> None:
-        """Everything asked for before close commits and is heard; nothing after is."""
         store, _ = await self.opened()
         heard = []
         for n in range(1, 31):
@@ -283,14 +282,13 @@ class CloseTests(StorageCase):
         self.assertEqual(await self.total(), (465, 30))
 
     async def test_close_before_open(self) -> None:
-        """A claimed storage that was never opened gives its lock back."""
         store = self.claimed()
         await store.close()
 
         self.assertEqual(await self.total(), (0, 0))
 
     async def test_close_while_opening(self) -> None:
-        """A storage closed while it opens does not go on for long."""
+        """Closing during ``open`` completes or cancels it. The file stays usable."""
         store = self.claimed()
         opening = store.open()
 
@@ -301,7 +299,6 @@ class CloseTests(StorageCase):
         self.assertEqual(await self.total(), (0, 0))
 
     async def test_a_failed_open(self) -> None:
-        """A file that cannot be opened fails the opening and leaves no thread."""
         self.path.mkdir(parents=True)
         store = storage(self.path, self.disk)
 
@@ -311,7 +308,6 @@ class CloseTests(StorageCase):
 
 class CrashTests(StorageCase):
     async def test_a_transaction_in_hand_is_undone(self) -> None:
-        """A crash before COMMIT leaves nothing of the Write, and nobody hears."""
         machine = Holding()
         store, _ = await self.opened(machine)
         await store.write(Write(HardState(1), numbered(1, 2), 2))
@@ -337,7 +333,6 @@ class CrashTests(StorageCase):
         await store.close()
 
     async def test_a_crash_interrupts_the_statement_in_hand(self) -> None:
-        """A statement that would run for ever ends with its replica."""
         machine = Endless()
         store, _ = await self.opened(machine)
         store.write(Write(HardState(1), (entry(1, 1, b"0"),), 1))
@@ -348,7 +343,6 @@ class CrashTests(StorageCase):
         self.assertEqual(await self.total(), (0, 0))
 
     async def test_a_crash_interrupts_the_query_in_hand(self) -> None:
-        """A query that would run for ever ends with its replica."""
         store, _ = await self.opened()
         reached = Signal()
         heard: list[object] = []
@@ -363,7 +357,6 @@ class CrashTests(StorageCase):
         self.assertEqual(await self.total(), (0, 0))
 
     async def test_a_crash_amid_writes(self) -> None:
-        """Whenever a crash comes, the file holds a prefix with all that was heard."""
         for crash_after in range(12):
             self.path = Path(self.mktemp()) / "s1r0.db"
             store, _ = await self.opened()
@@ -397,7 +390,7 @@ class CrashTests(StorageCase):
             await store.close()
 
     async def test_a_crash_while_closing(self) -> None:
-        """A stop that takes too long may be cut off; both ends are heard."""
+        """A crash can interrupt a slow close, and both Deferreds fire."""
         machine = Endless()
         store, _ = await self.opened(machine)
         store.write(Write(HardState(1), (entry(1, 1, b"0"),), 1))
@@ -411,7 +404,7 @@ class CrashTests(StorageCase):
         self.assertEqual(await self.total(), (0, 0))
 
     async def test_a_crash_while_opening(self) -> None:
-        """The file may be opened anew; the opening that was cut off is not heard."""
+        """The interrupted ``open`` never fires, and the file can be opened again."""
         store = self.claimed()
         heard: list[object] = []
         store.open().addBoth(heard.append)
@@ -431,7 +424,7 @@ class CrashTests(StorageCase):
 
 
 class OneConnectionTests(ThreadedTests):
-    """The same promises where the library is not sound for two connections."""
+    """The same tests with an SQLite library that is unsafe with two connections."""
 
     @override
     def make_disk(self) -> ThreadedDisk:
@@ -456,19 +449,19 @@ class OneConnectionTests(ThreadedTests):
 
 
 class OneConnectionCrashTests(CrashTests):
-    """Crashes where reads wait behind writes."""
+    """The crash tests with reads and writes on one connection."""
 
     make_disk = OneConnectionTests.make_disk
 
 
 class LibraryTests(SynchronousTestCase):
-    """Which SQLite is used, on any machine."""
+    """The choice of SQLite library."""
 
     def chosen(self, standard: tuple[int, int, int], other: object) -> tuple[str, bool]:
-        """Choose between a standard library's version and another module or none."""
+        """Choose between a given built-in SQLite version and a fake ``pysqlite3``."""
         self.patch(sqlite3, "sqlite_version_info", standard)
         kept = sys.modules.get("pysqlite3.dbapi2")
-        sys.modules["pysqlite3.dbapi2"] = other  # type: ignore[assignment]  # None bars
+        sys.modules["pysqlite3.dbapi2"] = other  # type: ignore[assignment]  # None blocks it
         try:
             return library()
         finally:
@@ -477,13 +470,11 @@ class LibraryTests(SynchronousTestCase):
                 sys.modules["pysqlite3.dbapi2"] = kept
 
     def test_the_standard_library_where_it_is_sound(self) -> None:
-        """A sound SQLite is never passed over for another."""
         newer = SimpleNamespace(sqlite_version_info=(3, 60, 0))
 
         self.assertEqual(self.chosen((3, 51, 3), newer), ("sqlite3", True))
 
     def test_mended_branches(self) -> None:
-        """Older branches have the correction from some version on, too."""
         for version, sound in (
             ((3, 44, 5), False),
             ((3, 44, 6), True),
@@ -494,13 +485,11 @@ class LibraryTests(SynchronousTestCase):
             self.assertEqual(self.chosen(version, None)[1], sound, version)
 
     def test_another_where_it_is_not(self) -> None:
-        """Where the standard library's can corrupt a file, a sound one is used."""
         sound = SimpleNamespace(sqlite_version_info=(3, 51, 3))
 
         self.assertEqual(self.chosen((3, 51, 2), sound), ("pysqlite3.dbapi2", True))
 
     def test_one_connection_where_there_is_none(self) -> None:
-        """Without a sound one, the standard library's is used by one connection."""
         as_old = SimpleNamespace(sqlite_version_info=(3, 51, 1))
 
         self.assertEqual(self.chosen((3, 40, 1), as_old), ("sqlite3", False))

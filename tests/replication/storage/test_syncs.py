@@ -1,4 +1,4 @@
-"""Syncs that have failed, whether SQLite says so or not."""
+"""Tests that failed syncs are detected, whether or not SQLite reports them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.replication.storage.doubles import sqlite
 
 
 def fail(connection: Any) -> None:
-    """Do what SQLite refuses, for whatever reason."""
+    """Run a statement that SQLite rejects."""
     connection.execute("no SQL")
 
 
@@ -46,7 +46,6 @@ class SyncTests(TestCase):
         self.patch(os, "fsync", fsync)
 
     async def test_behind_an_error(self) -> None:
-        """Of an error it is said whether a sync has failed, since SQLite does not."""
         await self.worker.run(write)
         with self.assertRaises(sqlite.OperationalError):
             await self.worker.run(fail)
@@ -57,7 +56,6 @@ class SyncTests(TestCase):
             await self.worker.run(fail)
 
     async def test_behind_a_checkpoint(self) -> None:
-        """What a checkpoint keeps to itself is found out some transactions later."""
         self.errors.append(errno.EIO)
 
         with self.assertRaises(SyncFailed):

@@ -1,4 +1,4 @@
-"""Rows that are read in chunks are those that are read one by one."""
+"""Tests that reading in chunks returns the same rows as a plain query."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ class ChunkTests(SynchronousTestCase):
     @example([b"\x00", None, b"\x131", 1, 1.0, "1", "a\x00b", "[1]", float("inf")])
     @settings(deadline=None)
     def test_as_they_are(self, values: list[object]) -> None:
-        """Each value keeps its type, also a blob that is binary JSON for another."""
+        """This includes blobs that happen to be valid JSONB."""
         for table in TABLES:
             with (
                 closing(filled(table, values)) as file,
@@ -59,7 +59,6 @@ class ChunkTests(SynchronousTestCase):
                 self.assertEqual(repr(rows), repr(plain), table)
 
     def test_one_search_a_chunk(self) -> None:
-        """No chunk sorts, or passes over those before it."""
         for table in TABLES:
             with closing(filled(table, ["x"] * (SCAN_ROWS_AT_ONCE + 1))) as file:
                 said: list[str] = []
@@ -72,7 +71,6 @@ class ChunkTests(SynchronousTestCase):
                 self.assertNotIn("TEMP B-TREE", plan)
 
     def test_keys_out_of_order(self) -> None:
-        """The reading ends, though a damaged key points back to the beginning."""
         path = Path(self.mktemp())
         table = "t (a, b, value TEXT PRIMARY KEY) WITHOUT ROWID"
         filled(table, [f"key{n}" for n in range(1, 10)], str(path)).close()

@@ -1,4 +1,4 @@
-"""One Write, cut off everywhere: the whole of it is on the disk, or nothing."""
+"""Tests that writes are atomic, and of how entries are applied and recovered."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ from tests.replication.storage.doubles import (
 
 
 class Cut(Exception):
-    """The power went."""
+    """Simulates a power failure."""
 
 
 class CutOff:
-    """A connection, and its cursors, that end at one statement and stay dead.
+    """A connection wrapper that fails at a chosen step and at every later one.
 
-    :ivar steps: statements begun so far; each is two steps, before and after it.
+    :ivar steps: the steps so far. Each statement has one before it and one after it.
     """
 
     def __init__(self, connection: Any) -> None:
@@ -132,14 +132,14 @@ class AtomicityTests(StorageCase):
 
     def contents(self, path: Path) -> tuple[Any, ...]:
         store, recovered = self.opened(path)
-        # To look is to start, and starts are counted.
+        # Ignore the start count, which every opening increments.
         recovered = replace(recovered, starts=0)
         found = (recovered, self.successResultOf(read_flushed(store, till)))
         self.ended(store)
         return found
 
     def cut_at(self, step: int, path: Path) -> CutOff:
-        """Write with a cut at one step, and leave the file as a dead process does."""
+        """Perform a write that fails at ``step``, as if the process had died."""
         cuts: list[CutOff] = []
 
         def wrap(connection: Any) -> CutOff:
@@ -152,7 +152,7 @@ class AtomicityTests(StorageCase):
         written = store.write(self.CUT)
         if cuts[0].dead:
             self.failureResultOf(written, Cut)
-            # Nothing may follow a transaction that failed.
+            # No write may follow a failed transaction.
             self.failureResultOf(store.write(Write()), Fenced)
         else:
             self.assertEqual(self.successResultOf(written).applied_index, 7)
@@ -161,7 +161,6 @@ class AtomicityTests(StorageCase):
         return cuts[0]
 
     def test_whole_or_nothing(self) -> None:
-        """A cut before or after any statement leaves all of a Write or none of it."""
         store, _ = self.opened()
         self.successResultOf(store.write(self.BEFORE))
         self.ended(store)
@@ -189,12 +188,11 @@ class AtomicityTests(StorageCase):
         self.assertEqual(after[0].hard_state, HardState(3, "s1r1"))
         self.assertEqual(after[0].founders, {"s1r0": "aa"})
         self.assertEqual(after[0].term_runs, ((1, 1), (5, 3)))
-        # It has been cut in many places, once behind COMMIT, and at last nowhere.
+        # Many steps failed, the last of them after COMMIT, and the final run completed.
         self.assertGreater(len(seen), 30)
         self.assertEqual(seen[-2:], [(True, True), (False, True)])
 
     def test_a_cut_write_may_be_repeated(self) -> None:
-        """Asked again after a cut anywhere, a Write has its effects once."""
         for step in range(1000):
             path = self.folder / f"{step}.db"
             store, _ = self.opened(path)
@@ -215,7 +213,7 @@ class AtomicityTests(StorageCase):
 
 class ApplyTests(StorageCase):
     def test_a_restart_applies_nothing_twice(self) -> None:
-        """A restarted follower that hears the old commit index changes nothing."""
+        """An old commit index after a restart applies nothing again."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(HardState(1), numbered(1, 3), 3)))
 
@@ -229,7 +227,6 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_tables_follow(self) -> None:
-        """They have what was applied once they were flushed; a read writes nothing."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(None, numbered(1, 3), 3)))
 
@@ -241,7 +238,6 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_answers(self) -> None:
-        """Every applied entry is told of, in order; a null command has no answer."""
         store, _ = self.opened()
         entries = (entry(1, 1, b"null"), entry(2, 1, b"5"), entry(3, 2, b"6"))
 
@@ -256,7 +252,7 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_a_long_backlog_is_applied_in_parts(self) -> None:
-        """One transaction applies a bounded number; the next goes on behind it."""
+        """One transaction applies a bounded batch, and the next one continues."""
         store, _ = self.opened()
         count = 2 * APPLY_ENTRIES_MAX + 5
         first = self.successResultOf(
@@ -279,8 +275,7 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_only_who_asks_applies(self) -> None:
-        """What is written beside the log applies nothing of a backlog: nobody would
-        hear the answers, or that a replica's file was admitted."""
+        """The caller of any other write would drop the results and admissions."""
         store, _ = self.opened()
         count = APPLY_ENTRIES_MAX + 5
         self.successResultOf(store.write(Write(None, numbered(1, count), count)))
@@ -299,7 +294,7 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_half_an_entry_is_never_written(self) -> None:
-        """An orderly stop after an entry that broke leaves the tables as they were."""
+        """Closing after an entry has raised does not flush its partial changes."""
         store, _ = self.opened()
         self.successResultOf(
             store.write(Write(HardState(1), numbered(1, 2), 1, flush=True))
@@ -314,7 +309,7 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_digests_where_older_members_have_them(self) -> None:
-        """Else two that differ would wait in vain for this one's word."""
+        """Otherwise older members would wait in vain for this one's digest."""
         store, _ = self.opened()
         written = self.successResultOf(
             store.write(Write(None, numbered(1, 1024), 1024))
@@ -323,7 +318,6 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_a_lower_commit_index_changes_nothing(self) -> None:
-        """What is known to be committed stays known."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(HardState(1), numbered(1, 3), 2)))
 
@@ -334,7 +328,7 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_a_damaged_entry_is_never_applied(self) -> None:
-        """Damage between append and apply fails the Write and leaves no effect."""
+        """An entry that is damaged after its append fails the write, without effect."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(None, numbered(1, 3), 1)))
         self.successResultOf(
@@ -348,7 +342,8 @@ class ApplyTests(StorageCase):
         failure = self.failureResultOf(store.write(Write(commit_index=3)), Damaged)
 
         self.assertIn("log entry 3 does not match its checksum", str(failure.value))
-        # Why is the Write's to say, and ends the replica: a read may be there first.
+        # Only the write reports the cause. A read could finish first, so it never
+        # fires.
         self.assertNoResult(store.read_entries(1, 3, 1000))
         self.ended(store)
         again = storage(self.path, InlineDisk())
@@ -356,7 +351,7 @@ class ApplyTests(StorageCase):
         self.ended(again)
 
     def test_a_raising_machine_fails_the_write(self) -> None:
-        """A machine that raises leaves the file as it was, log rows included."""
+        """If the state machine raises, even the appended entries are rolled back."""
         store, _ = self.opened()
 
         failed = store.write(Write(None, (entry(1, 1, b"oops"),), 1))
@@ -367,7 +362,7 @@ class ApplyTests(StorageCase):
         self.ended(store)
 
     def test_a_full_disk_fails_the_write(self) -> None:
-        """Where the disk is full, the file stays as it was, and can be read."""
+        """A write that fails on a full disk leaves the database as it was."""
         disk = InlineDisk()
         store = storage(self.path, disk)
         self.successResultOf(store.open())
@@ -388,7 +383,7 @@ class ApplyTests(StorageCase):
 
 
 class AtOnceTests(StorageCase):
-    """Entries that need no more than memory are applied without a transaction."""
+    """Applying entries from the cache, without a transaction."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -407,7 +402,6 @@ class AtOnceTests(StorageCase):
         return store
 
     def test_as_by_transactions(self) -> None:
-        """Answers, digests and tables are the same; what is not in memory is left."""
         slow, quick = self.store("slow.db"), self.store("quick.db")
         expected = self.successResultOf(slow.write(Write(None, self.entries, 8)))
         first = self.successResultOf(quick.write(Write(None, self.entries[:2], 2)))
@@ -423,7 +417,7 @@ class AtOnceTests(StorageCase):
         flushed = self.successResultOf(quick.flush())
         self.assertEqual(flushed.digests, expected.digests)
         self.assertTrue(quick.flushed)
-        # Homes are not kept in memory once they are written.
+        # Shard assignments leave the cache once they are flushed.
         self.assertEqual(quick.apply(self.entries[5:], 8), ())
         rest = self.successResultOf(quick.write(Write(commit_index=8)))
         self.assertEqual((*answers, *rest.answers), expected.answers)
@@ -437,7 +431,7 @@ class AtOnceTests(StorageCase):
 
 
 class GlanceTests(SynchronousTestCase):
-    """What another thread may see of a writer's objects."""
+    """Reading the writer's cache from another thread."""
 
     def setUp(self) -> None:
         connection = sqlite.connect(":memory:")
@@ -451,11 +445,9 @@ class GlanceTests(SynchronousTestCase):
         return self.writer.glance(query)
 
     def test_in_memory(self) -> None:
-        """Changed objects are there before their tables have them."""
         self.assertEqual(self.glance(lambda t: t.get(Cart, "ada")), Cart("ada", 3))
 
     def test_elsewhere(self) -> None:
-        """What was never read, or has to be searched for, is not said to be missing."""
         for query in (
             lambda t: t.get(Cart, "bob"),
             lambda t: t.select(Cart, "TRUE"),
@@ -465,7 +457,6 @@ class GlanceTests(SynchronousTestCase):
             self.assertRaises(NotInMemory, self.glance, query)
 
     def test_within_an_entry(self) -> None:
-        """Half of an entry's effects is nothing to go by, nor is what fails by it."""
         self.writer.entries_begun += 1
         self.assertRaises(NotInMemory, self.glance, lambda t: t.get(Cart, "ada"))
         self.writer.entries_done += 1
@@ -480,7 +471,7 @@ class GlanceTests(SynchronousTestCase):
 
 class SyncTests(StorageCase):
     def test_sync_is_switched_only_when_it_changes(self) -> None:
-        """Whether SQLite syncs follows each Write, by one PRAGMA per change."""
+        """The ``synchronous`` pragma is set only when a write needs another level."""
         disk = InlineDisk()
         store = storage(self.path, disk)
         self.successResultOf(store.open())
@@ -496,14 +487,13 @@ class SyncTests(StorageCase):
         self.assertEqual(levels, [2, 1, 1, 2])
         switches = [text for text in statements if "synchronous =" in text]
         self.assertEqual(len(switches), 2)
-        # A disk that is simulated reads it off the job.
+        # A simulated disk reads the flag from the job.
         self.assertEqual(
             [job.sync for job in disk.workers[0].jobs], [True, True, False, False, True]
         )
         self.ended(store)
 
     def test_promises_are_synced(self) -> None:
-        """A Write that others will rely on cannot be asked for without a sync."""
         self.assertRaises(AssertionError, Write, None, numbered(1, 1), sync=False)
         self.assertRaises(AssertionError, Write, HardState(1), sync=False)
         self.assertRaises(AssertionError, Write, founders={}, sync=False)
@@ -512,7 +502,6 @@ class SyncTests(StorageCase):
 
 class RecoveryTests(StorageCase):
     def test_a_fresh_file(self) -> None:
-        """A fresh file is empty but for its owner and its random id."""
         store, recovered = self.opened()
 
         self.assertEqual(
@@ -522,8 +511,6 @@ class RecoveryTests(StorageCase):
         self.ended(store)
 
     def test_everything_comes_back(self) -> None:
-        """Term, vote, log, indexes, founders, whom it has met and the file's id survive
-        a restart, which is counted."""
         store, fresh = self.opened()
         founders = {"s1r0": "aa", "s1r1": "bb"}
         entries = (*numbered(1, 4), *numbered(5, 6, term=2))
@@ -556,7 +543,9 @@ class RecoveryTests(StorageCase):
         self.ended(store)
 
     def test_a_lost_end_of_the_log_is_noticed(self) -> None:
-        """A file whose committed entries are gone is not opened, applied or not."""
+        """A database that lacks committed entries does not open, even if they are
+        applied.
+        """
         for count in (3, APPLY_ENTRIES_MAX + 1):
             path = self.path.with_name(f"of-{count}.db")
             store, _ = self.opened(path)
@@ -573,7 +562,6 @@ class RecoveryTests(StorageCase):
             self.ended(again)
 
     def test_old_terms_do_not_come_back(self) -> None:
-        """A term below the stored one is our own mistake."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(HardState(5))))
 
@@ -581,7 +569,7 @@ class RecoveryTests(StorageCase):
         self.ended(store)
 
     def test_the_journal_reads_without_a_storage(self) -> None:
-        """Tools read a stopped replica's file with the journal's functions alone."""
+        """Tools can read a stopped replica's database with the journal's functions."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(HardState(1), numbered(1, 2), 1)))
         self.ended(store)
