@@ -1,10 +1,10 @@
-"""The console: HTTP, WebSockets and pages for shoppers and staff.
+"""The console: HTTP, WebSockets and pages for customers and staff.
 
 Read in this order::
 
     console.py         assembles the console of one process
     definitions.py     the calls that only a console has
-    dispatcher.py      answers calls, whichever protocol they came by
+    dispatcher.py      handles calls from both HTTP and WebSockets
     cluster_rights.py  checks who may operate the cluster
     http/              the HTTP server and the JSON API
     websocket/         the WebSocket interface

@@ -1,5 +1,4 @@
-"""Who looks after the cluster: asked of the inventory, and remembered where it cannot
-say."""
+"""Checks that a session has the ``cluster`` permission."""
 
 from __future__ import annotations
 
@@ -26,10 +25,11 @@ if TYPE_CHECKING:
 
 
 class Operators:
-    """Confirms sessions with the right ``cluster``.
+    """Checks the ``cluster`` permission, with a cache for inventory outages.
 
-    The inventory group knows them. An operator must be able to repair that group too:
-    while it has no leader, a session that was confirmed lately passes.
+    The inventory group stores the permissions, but an operator must be able to repair
+    that group too. While it cannot respond, a recently confirmed session is accepted
+    from the cache.
     """
 
     def __init__(
@@ -39,24 +39,26 @@ class Operators:
         clock: IReactorTime,
         shard_check: ShardCheck | None = None,
     ) -> None:
-        """:param clients: of every group, by its name."""
+        """:param clients: a client for each group, by group name."""
         shards = Shards(topology, clients, shard_check)
         self._rights = Rights(clients[topology.inventory.name], shards)
         self._clock = clock
-        # When each session was confirmed last, and whose it is, by the session's hash,
+        # Maps a session's hash to the time of its last confirmation and its username,
         # oldest first.
         self._confirmed: dict[str, tuple[float, str]] = {}
 
     async def confirm(self, session: str | None, deadline: float) -> str:
-        """Return the user of a session, who looks after the cluster.
+        """Check the session's ``cluster`` permission and return its username.
 
-        :raises Refused: ``unauthenticated``; ``forbidden`` for a shopper;
-            ``unavailable`` or ``timeout`` where nobody can tell.
+        :raises Refused: ``unauthenticated``; ``forbidden`` if the user lacks the
+            permission; ``unavailable`` or ``timeout`` if the inventory does not respond
+            and the session is not cached.
         """
         key = hashed(session or "")
         known = self._known(key)
         if known is not None:
-            # What is asked for has to be done within the deadline, too.
+            # Fall back to the cache early, so that the operation itself still has time
+            # to finish.
             soon = self._clock.seconds() + OPERATOR_CONFIRM_SECONDS_MAX
             deadline = min(deadline, soon)
         try:
@@ -71,7 +73,7 @@ class Operators:
         return user
 
     def forget(self, session: str) -> None:
-        """A session has ended."""
+        """Remove a session from the cache after it has logged out."""
         self._confirmed.pop(hashed(session), None)
 
     def _known(self, key: str) -> str | None:

@@ -1,4 +1,4 @@
-"""The console of one process, put together: it listens, watches the cluster, stops."""
+"""Assembles, starts and stops the console of one process."""
 
 from __future__ import annotations
 
@@ -38,9 +38,9 @@ if TYPE_CHECKING:
 
 
 class Console:
-    """HTTP and WebSocket on one port.
+    """The web server, which serves HTTP and WebSockets on one port.
 
-    To the cluster it is a balancer without a log: it routes the shop's calls itself.
+    It routes the shop's calls to the groups as a balancer does, but has no Raft log.
     """
 
     def __init__(
@@ -54,10 +54,9 @@ class Console:
         health: ProcessHealth,
         logger: Logger,
     ) -> None:
-        """
-        :param endpoint: where to listen, as a server endpoint string.
-        :param clients: of every group, the console's own.
-        :raises StartError: the files of its history cannot be had.
+        """:param endpoint: the Twisted server endpoint string to listen on.
+        :param clients: a client for each group. The console stops them when it stops.
+        :raises StartError: the history files cannot be opened.
         """
         topology = configuration.topology
         timeout = configuration.timing.request_timeout
@@ -127,36 +126,37 @@ class Console:
 
     @property
     def url(self) -> str:
-        """What to open in a browser on this machine."""
+        """The console's URL for a browser on this machine."""
         place = listening(self._endpoint)
         if place.port is None or self._port is None:
             return self._endpoint
         scheme = "https" if place.encrypted else "http"
         host = place.host if place.host not in (None, "0.0.0.0", "::") else "127.0.0.1"  # noqa: S104 (only compared with)
         shown = f"[{host}]" if ":" in str(host) else host
-        # Which port it is, the operating system may have chosen.
+        # Read the port from the socket, because the operating system may have chosen
+        # it.
         address: Any = self._port.getHost()
         return f"{scheme}://{shown}:{address.port}/"
 
     def configure(self, configuration: Configuration) -> None:
-        """Take from ``configuration`` what may change."""
+        """Apply the settings that can be reloaded at run time."""
         self._site.monitors.metrics_token = configuration.metrics_token
 
     def listen(self) -> None:
-        """Take the port.
+        """Start listening.
 
-        :raises StartError: it is not to be had.
+        :raises StartError: the port cannot be bound.
         """
         self._port = listen(self._reactor, self._endpoint, self._site, "console")
 
     def start(self) -> None:
-        """Follow the inventory and watch the cluster, from now on."""
+        """Start following the catalogue and polling the cluster."""
         self._catalogue.start()
         self._load.start()
         self._observer.start()
 
     async def stop(self) -> None:
-        """Answer what is in hand, then close the port and every connection."""
+        """Stop listening, finish the requests in flight and close all connections."""
         if self._port is not None:
             await maybeDeferred(self._port.stopListening)
         await gatherResults(

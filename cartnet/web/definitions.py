@@ -1,4 +1,4 @@
-"""The calls that the console answers besides those of the line protocol."""
+"""Definitions of the calls that the console has and the line protocol lacks."""
 
 from __future__ import annotations
 

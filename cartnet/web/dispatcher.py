@@ -1,4 +1,4 @@
-"""Every call that the console answers, whoever asks by whichever protocol."""
+"""Dispatches the console's calls, from both HTTP and WebSockets."""
 
 from __future__ import annotations
 
@@ -30,43 +30,44 @@ if TYPE_CHECKING:
     from cartnet.web.monitoring.report import EventKind
 
 Answered: TypeAlias = Callable[[str, float, Code | None], None]
-"""Told of every answer: the call, the seconds it took, the code of its error if any."""
+"""A callback that receives each finished call's name, duration in seconds and error
+code (None on success).
+"""
 
 _AUDITED: Final = frozenset({"control_replica", "transfer"})
 _TO_THE_CLUSTER: Final = _AUDITED | {"get_log", "get_history"}
-"""Calls by which the operator looks after the replicas, not after the shop."""
+"""The calls that administer replicas rather than the shop."""
 
 _ON_REPLICAS: Final = frozenset({"status", "heartbeat"})
 
 
 class Observed(Protocol):
-    """What is known of the cluster
-    (:class:`cartnet.web.monitoring.observer.Observer`)."""
+    """The interface of :class:`cartnet.web.monitoring.observer.Observer` used here."""
 
     def report(self) -> Awaitable[object]:
-        """The cluster now: a :class:`cartnet.web.monitoring.report.ClusterReport`."""
+        """Return the current :class:`cartnet.web.monitoring.report.ClusterReport`."""
 
     def subscribe(self, sink: Sink) -> Subscription:
-        """Send it reports, from now on."""
+        """Start sending cluster reports to ``sink``."""
 
     def noted(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Put on the timeline what the user ``by`` has done."""
+        """Record an action of the user ``by`` on the timeline."""
 
 
 class Carts(Protocol):
-    """Live carts (:class:`cartnet.web.websocket.live_carts.Carts`)."""
+    """The interface of ``LiveCarts`` that the dispatcher uses."""
 
     def watch(self, asked: Asked) -> Awaitable[Watching]:
         """Watch the cart of the request's session.
 
-        Refused: ``unauthenticated``, ``forbidden``, ``unavailable``.
+        :raises Refused: ``unauthenticated``, ``forbidden`` or ``unavailable``.
         """
 
 
 class ConsoleCalls:
-    """Answers the shop's calls as a balancer does, and the operator's by itself."""
+    """Passes shop calls to the router and handles cluster calls itself."""
 
     def __init__(
         self,
@@ -80,10 +81,9 @@ class ConsoleCalls:
         request_timeout: float,
         logger: Logger,
     ) -> None:
-        """
-        :param history: reads what is kept of the last so many seconds.
-        :param request_timeout: seconds within which a request is answered.
-        :param logger: the process's, which keeps what operators did.
+        """:param history: reads the stored history of a given number of past seconds.
+        :param request_timeout: the deadline of each request, in seconds.
+        :param logger: the process's logger, which also receives the audit lines.
         """
         self._router = router
         self._operators = operators
@@ -112,18 +112,19 @@ class ConsoleCalls:
         assert self._methods.keys() == CONSOLE_CALLS.keys()
 
     def on_logout(self, listener: Callable[[str], None]) -> None:
-        """Tell ``listener`` each session that is logged out through this console."""
+        """Call ``listener`` with each session that logs out through this console."""
         self._on_logout.append(listener)
 
     def on_answer(self, listener: Answered) -> None:
-        """Tell ``listener`` of every answer."""
+        """Call ``listener`` whenever a call finishes."""
         self._on_answer.append(listener)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; fire with its ``ok`` (a Struct, a dict, Raw or Watching).
+        """Handle a request and fire with its result (Struct, dict, Raw or Watching).
 
-        Fails with :class:`~cartnet.base.errors.Refused`. What the operator asks of the
-        replicas goes on where its answer is late: that is ``timeout``.
+        Errors are reported as :class:`~cartnet.base.errors.Refused`. If an operation on
+        replicas misses its deadline, the call fails with ``timeout`` but the operation
+        continues.
         """
         began = self._clock.seconds()
         answer = Deferred.fromCoroutine(self._do(request, caller))
@@ -151,9 +152,9 @@ class ConsoleCalls:
         return answer
 
     def _in_time(self, doing: Deferred[Any]) -> Deferred[Any]:
-        """An answer in time, which what is being done goes on after."""
+        """Apply the request timeout to the result without cancelling the operation."""
         answer = observe(doing)
-        doing.addErrback(lambda _: None)  # The answer has it.
+        doing.addErrback(lambda _: None)  # ``result`` reports the error.
         return within(self._clock, self._request_timeout, answer, _late)
 
     def _answered(self, outcome: Any, call: str, began: float) -> Any:
@@ -172,7 +173,7 @@ class ConsoleCalls:
         self._logger.failure("{call} failed", failure, call=call)
         return Failure(Refused("internal", "that failed for a reason that the log has"))
 
-    # --- The operator's --------------------------------------------------------------
+    # --- Cluster calls ---
 
     async def _confirm(self, asked: Asked) -> str:
         session = asked.request.session
@@ -219,14 +220,15 @@ class ConsoleCalls:
 
     async def _get_history(self, asked: Asked) -> object:
         await self._confirm(asked)
-        # One at a time: the other threads are for passwords.
+        # Read one history at a time, to leave the other threads free for password
+        # hashing.
         return await self._reading.run(self._history, asked.args.seconds)
 
     async def _get_log(self, asked: Asked) -> object:
         try:
             await self._confirm(asked)
         except Refused as refused:
-            # Pages ask again and again, so only that one may not is kept.
+            # The page polls this call, so only denied requests are audited.
             await self._users.learn(asked)
             self._audit.note(asked, asked.request.session, refused.code)
             raise

@@ -1,4 +1,4 @@
-"""Clusters of real processes on free ports, started, killed and started again."""
+"""Starts, kills and restarts clusters of real processes on free ports."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from tests.system.shoppers import Crowd
 from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 
 FOUR_GROUPS: Mapping[str, int] = {"lb": 3, "s1": 3, "s2": 3, "it": 3}
-"""The demo's groups and how many replicas each has."""
+"""The default cluster's groups, with their replica counts."""
 
 SAID = re.compile(
     r"cartnet \d\S*, cluster test:"
@@ -37,38 +37,37 @@ SAID = re.compile(
     r"(serving after \d+\.\d s: [a-z0-9 ]+ leads?\n)?"
     r"(stopped(; data is in db/)?\n)?"
 )
-"""All that a process may print to its standard output, in this order."""
+"""Everything that a process may print to standard output, in order."""
 
 OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lacks) .+\n"
-"""What may come in between, whenever a process first hears of a group."""
+"""A warning that may appear anywhere, when a process first learns a group's members."""
 
 STALE = r"Removing stale pidfile .*\n"
-"""What twistd itself says and logs when it starts after a crash."""
+"""The message that twistd prints and logs when it starts after a crash."""
 
 TROUBLE = re.compile(
     rf"(?m)^(?:.*(?:Traceback|Unhandled).*|\S+ critical (?!cartnet {STALE}).*)$"
 )
-"""What no log may contain, whatever a client or a crash does."""
+"""Matches lines that no log may contain, even after bad input or a crash."""
 
 
 LAST_LINES = 5
-"""Of each log, where a process has ended by itself."""
+"""The number of lines to show from each log when a process exits unexpectedly."""
 
 
 PORTS: Final = range(20_000, 32_000)
-"""Below those that the kernel hands out."""
+"""These lie below the kernel's ephemeral port range."""
 
 PORTS_A_PROCESS: Final = 3_000
-"""More than all tests are given, of which none is given twice."""
+"""The size of each test process's port range. It is enough never to reuse a port."""
 
 _given: set[int] = set()
-"""The ports that :func:`free_ports` has returned: nobody may be listening there yet."""
+"""The ports that :func:`free_ports` has returned, which may not be bound yet."""
 
 
 @cache
 def _own_ports() -> tuple[socket.socket, range]:
-    """Ports that no other process draws from while this one lives, and what says so: a
-    socket at the one before them."""
+    """Reserve a port range for this process by binding the port just below it."""
     for first in PORTS[::PORTS_A_PROCESS]:
         guard = socket.socket()
         try:
@@ -83,7 +82,7 @@ def _own_ports() -> tuple[socket.socket, range]:
 
 
 def free_ports(count: int) -> list[int]:
-    """Ports that nobody listens on, nor was ever told to, ascending."""
+    """Return unbound ports that have not been returned before, in ascending order."""
     found: list[int] = []
     _, ports = _own_ports()
     for port in random.sample(ports, min(10 * count, len(ports))):
@@ -100,17 +99,16 @@ def free_ports(count: int) -> list[int]:
 
 
 class Cluster:
-    """A configuration in a folder of its own, and the processes that run it.
+    """A configuration in its own folder, and the processes that run it.
 
-    :ivar addresses: every replica's, by name, the smallest of each group first.
-    :ivar processes: those that were started and have not been waited for, by a name.
-    :ivar tls: what ``[cluster]`` says of it.
-    :ivar environment: variables that whatever is started from now on has besides ours.
-    :ivar warnings: patterns of the lines that processes may print in between.
-
-    :param hosts: of the replicas, one after the other, where they differ.
-    :param ports: which to take, ascending, where any free ones will not do.
-    :param engine: the address of a database that has the shop's objects, if one has.
+    :ivar addresses: each replica's address, by name, ascending within each group.
+    :ivar processes: the processes that were started and not yet waited for, by name.
+    :ivar tls: the TLS settings to write into ``[cluster]``.
+    :ivar environment: extra environment variables for processes started from now on.
+    :ivar warnings: patterns for additional lines that processes may print.
+    :param hosts: one host per replica, in order, if they differ.
+    :param ports: specific ports to use, in ascending order. The default is free ones.
+    :param engine: the PostgreSQL URL, if the shop is stored there.
     """
 
     def __init__(
@@ -150,9 +148,10 @@ class Cluster:
         self._started: list[str] = []
 
     def configure(self, *, extra: str = "", places: int = 0) -> None:
-        """Write the configuration; ``extra`` are its last lines.
+        """Write ``cartnet.ini``, ending with the lines in ``extra``.
 
-        :param places: how many each group has, where replicas were removed.
+        :param places: the number of slots per group, including those of removed
+            replicas.
         """
         sections = ["[cluster]\nname = test\n"]
         sections.append(self.tls)
@@ -170,7 +169,7 @@ class Cluster:
         (self.folder / "cartnet.ini").write_text("".join(sections))
 
     def members(self, group: str) -> list[str]:
-        """The names of a group's replicas."""
+        """Return the names of a group's replicas."""
         stem = group if group in ("lb", "it") else f"{group}r"
         return [name for name in self.addresses if name[:-1] == stem]
 
@@ -180,20 +179,20 @@ class Cluster:
 
     @property
     def ports(self) -> list[int]:
-        """Every port that the cluster takes."""
+        """The ports of all replicas, and the admin port."""
         addresses = self.addresses.values()
         return [int(a.rpartition(":")[2]) for a in addresses] + [self.admin_port]
 
-    # --- processes --------------------------------------------------------------------
+    # --- Processes ---
 
     def start(
         self, name: str, *options: str, wrapper: Sequence[str] = ()
     ) -> subprocess.Popen[bytes]:
         """Run ``twistd -n cartnet`` with ``options`` in the cluster's folder.
 
-        As documented: without twistd's own ``--pidfile=`` only where it runs alone.
+        As the docs advise, ``--pidfile=`` is passed unless this is the only process.
 
-        :param wrapper: a command that becomes the command behind it.
+        :param wrapper: a command prefix that execs the rest of the command line.
         """
         twistd = [str(Path(sysconfig.get_path("scripts")) / "twistd"), "-n"]
         if name != "all":
@@ -215,7 +214,7 @@ class Cluster:
         return process
 
     def start_all(self, *options: str) -> None:
-        """The whole cluster in one process."""
+        """Start the whole cluster in one process and wait until it serves."""
         self.start("all", "--role", "all", *options)
         self.wait_until_serving()
 
@@ -223,20 +222,22 @@ class Cluster:
         self.start(name, "--replica", name, "--admin", "none")
 
     def start_each(self) -> None:
-        """The whole cluster, a process a replica."""
+        """Start one process per replica and wait until the cluster serves."""
         for name in self.addresses:
             self.start_replica(name)
         self.wait_until_serving()
 
     def kill(self, *names: str) -> None:
-        """SIGKILL, all at once."""
+        """Send SIGKILL to all named processes, then wait for them."""
         for name in names:
             self.processes[name].kill()
         for name in names:
             self.processes.pop(name).wait()
 
     def stop(self, *names: str) -> None:
-        """SIGTERM, and the clean end that must follow; to all where none is named."""
+        """Send SIGTERM to the named processes (default: all) and check for a clean
+        exit.
+        """
         self.terminate(*names)
         self.wait_for_end(*names)
 
@@ -246,7 +247,7 @@ class Cluster:
 
     def wait_for_end(self, *names: str) -> None:
         for name in names or list(self.processes):
-            # twistd ends by the signal that it was sent, once all is done.
+            # After shutting down, twistd re-raises the signal that it received.
             status = self.processes[name].wait(CONDITION_SECONDS_MAX)
             assert status == -signal.SIGTERM, name
             alone = ", no replica here\n" in self.out(name)
@@ -255,7 +256,7 @@ class Cluster:
             del self.processes[name]
 
     def end(self) -> None:
-        """SIGKILL to whatever still runs, children of ours' included."""
+        """Kill every remaining process, including a supervisor's children."""
         self.kill(*self.processes)
         for name in self.addresses:
             pid = self.pid(name)
@@ -263,9 +264,10 @@ class Cluster:
                 os.kill(pid, signal.SIGKILL)
 
     def pid(self, replica: str) -> int | None:
-        """The process that has a replica's database, by the lock beside it.
+        """Return the pid that holds a replica's lock file, if any.
 
-        Not to be asked while one starts: for a moment the lock is taken here.
+        Do not call this while the replica is starting, because it briefly takes the
+        lock.
         """
         path = self.folder / "db" / f"{replica}.db.lock"
         if not path.exists():
@@ -279,7 +281,7 @@ class Cluster:
         return None
 
     def refused(self, *options: str) -> str:
-        """Start what must not start: return its one line, without the name before."""
+        """Start a process that must fail, and return its one-line error message."""
         process = self.start("refused", *options)
         status = process.wait(CONDITION_SECONDS_MAX)
         del self.processes["refused"]
@@ -295,7 +297,7 @@ class Cluster:
         return line[1]
 
     def tool(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """Run the console script ``cartnet`` to its end."""
+        """Run the ``cartnet`` command and wait for it to exit."""
         script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
         return subprocess.run(
             [sys.executable, script, *arguments],
@@ -308,14 +310,14 @@ class Cluster:
             check=False,
         )
 
-    # --- what they say ----------------------------------------------------------------
+    # --- Output and status ---
 
     def out(self, name: str) -> str:
-        """What a process printed, all its starts together."""
+        """Return a process's standard output, from all its starts."""
         return (self.folder / f"{name}.out").read_text()
 
     def logs(self) -> str:
-        """Everything that was logged and printed."""
+        """Return the contents of all log files and all processes' output."""
         return "\n".join(path.read_text(errors="replace") for path in self._logs())
 
     def _logs(self) -> list[Path]:
@@ -325,7 +327,7 @@ class Cluster:
         return files
 
     def check_running(self) -> None:
-        """Fail, with the ends of all logs, where a process has ended by itself."""
+        """Fail with the last lines of all logs if a process has exited unexpectedly."""
         for name, process in self.processes.items():
             if process.poll() is not None:
                 said = [f"{name} has ended with {process.returncode}"]
@@ -335,7 +337,7 @@ class Cluster:
                 raise AssertionError("\n".join(said))
 
     def heartbeat(self, replica: str) -> dict[str, Any] | None:
-        """What a replica says of itself; None where it says nothing."""
+        """Return a replica's heartbeat response, or None if it does not respond."""
         with (
             contextlib.suppress(Lost, Refused),
             Line(self.addresses[replica]) as line,
@@ -344,7 +346,7 @@ class Cluster:
         return None
 
     def leader(self, group: str) -> str | None:
-        """The replica that says it leads, in the highest term where there are two."""
+        """Return the replica that claims leadership in the highest term, if any."""
         beats = [(name, self.heartbeat(name)) for name in self.members(group)]
         leading = [
             (beat["term"], name)
@@ -372,12 +374,13 @@ class Cluster:
         eventually(lambda: self.leader(group) == name, f"{name} leads")
 
     def wait_until_caught_up(self, group: str) -> None:
-        """Wait until all of a group's replicas have applied the same."""
+        """Wait until all of a group's replicas have applied the same complete log."""
         eventually(lambda: self._is_caught_up(group), f"{group} is caught up")
 
     def wait_until_upgraded(self, *names: str) -> None:
-        """Wait until these replicas, by default all, know that their groups speak the
-        newest version."""
+        """Wait until the named replicas (default: all) report the newest format
+        version.
+        """
 
         def speaks(name: str) -> bool:
             with contextlib.suppress(Lost), Line(self.addresses[name]) as line:
@@ -408,7 +411,7 @@ class Cluster:
         return Admin(self.admin_port)
 
     def do(self, command: str) -> str:
-        """Do one admin command; return its reply."""
+        """Run one admin command and return its reply."""
         with self.admin() as admin:
             return admin.do(command)
 
@@ -421,14 +424,16 @@ class Cluster:
         return eventually(found, "a password")
 
     def operator(self) -> Customer:
-        """The operator, logged in."""
+        """Return a client that is logged in as the operator."""
         operator = Customer("operator", self.balancers, self.operator_password())
         operator.log_in()
         return operator
 
     @contextlib.contextmanager
     def crowd(self, count: int) -> Iterator[Crowd]:
-        """Shoppers who shop all the time; those of a test that fails leave, too."""
+        """Run ``count`` shoppers in the background, and stop them even if the test
+        fails.
+        """
         crowd = Crowd(self.balancers, self.operator_password())
         crowd.open(count)
         try:
@@ -436,10 +441,10 @@ class Cluster:
         finally:
             crowd.close()
 
-    # --- what must hold in the end ----------------------------------------------------
+    # --- Final checks ---
 
     def check(self) -> None:
-        """Check what processes of any cluster leave behind, once all have ended."""
+        """Check the output, logs and files for errors and leaked secrets."""
         for name in dict.fromkeys(self._started):
             starts = self._started.count(name)
             said = re.sub("|".join(self.warnings), "", self.out(name))
@@ -468,9 +473,9 @@ class Cluster:
 def running(
     folder: Path, groups: Mapping[str, int] = FOUR_GROUPS, **options: Any
 ) -> Iterator[Cluster]:
-    """A cluster whose processes end with the test, whatever happens.
+    """Provide a cluster whose processes are always killed at the end.
 
-    Where the test has found nothing, what every cluster owes is checked.
+    If the test passed, also run :meth:`Cluster.check`.
     """
     folder = folder.absolute()
     folder.mkdir(parents=True)

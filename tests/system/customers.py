@@ -1,4 +1,4 @@
-"""A user at a balancer, who asks until an answer is certain."""
+"""A line-protocol client that retries each call until its outcome is known."""
 
 from __future__ import annotations
 
@@ -17,17 +17,15 @@ CUSTOMERS = itertools.count()
 TRANSIENT = frozenset(
     {"timeout", "internal", "unavailable", "overloaded", "not_leader", "rate_limited"}
 )
-"""After these a careful client asks again with the same key."""
+"""The error codes after which a client retries with the same idempotency key."""
 
 
 class Customer:
-    """One user at whichever balancer answers: each write has a key of its own, which
-    is asked with until an answer is certain.
+    """One user, who fails over between balancers and retries with idempotency keys.
 
-    :ivar attempts: how often the last call was sent.
-
-    :param patience: seconds after which a connection without an answer is given up.
-    :param connect: makes one to an address, with that patience.
+    :ivar attempts: the number of times that the last call was sent.
+    :param timeout: the seconds to wait for a response before dropping the connection.
+    :param connect: opens a connection, given an address and that timeout.
     """
 
     def __init__(
@@ -46,7 +44,7 @@ class Customer:
         self._patience = patience
         self._connect = connect
         self._line: Line | None = None
-        # Several customers may be one user, whose keys are all different.
+        # Several clients may share one user, and their keys must not collide.
         self._number = next(CUSTOMERS)
         self._numbers = itertools.count()
 
@@ -72,11 +70,11 @@ class Customer:
         self.session = self.call("login", account)["session"]
 
     def log_out(self) -> None:
-        """End the session."""
+        """Log out."""
         try:
             self.call("logout")
         except Refused as refused:
-            # So it is said of a session that an attempt without an answer has ended.
+            # On a retry, ``unauthenticated`` means that an earlier attempt succeeded.
             if refused.code != "unauthenticated" or self.attempts == 1:
                 raise
         self.session = ""
@@ -84,9 +82,9 @@ class Customer:
     def call(
         self, call: str, args: dict[str, Any] | None = None, **fields: Any
     ) -> dict[str, Any]:
-        """Do a call for certain.
+        """Make a call, retrying transient errors and lost connections.
 
-        :raises Refused: with what is no passing trouble.
+        :raises Refused: the error is permanent.
         """
         fields.setdefault("key", f"{call}-{self._number}-{next(self._numbers)}")
         if self.session:
@@ -110,17 +108,17 @@ class Customer:
     def _attempt(
         self, balancer: str, call: str, args: dict[str, Any], fields: dict[str, Any]
     ) -> dict[str, Any]:
-        """Send a call once, by the connection there is, or a new one to ``balancer``.
+        """Send a call once, connecting to ``balancer`` if no connection is open.
 
-        :raises Refused: its answer is an error.
-        :raises Lost: no answer came.
+        :raises Refused: the response is an error.
+        :raises Lost: no response arrived.
         """
         if self._line is None:
             self._line = self._connect(balancer, self._patience)
         return self._line.call(call, args, **fields)
 
     def orders(self) -> list[dict[str, Any]]:
-        """All orders, page after page."""
+        """Fetch all pages of the user's orders."""
         orders: list[dict[str, Any]] = []
         before: dict[str, str] = {}
         while True:

@@ -1,9 +1,9 @@
-"""Three hosts that speak TLS, and a fourth that is not to get in.
+"""Checks that three hosts encrypt their traffic and reject a fourth, invalid one.
 
     python -m tests.system.four_hosts
 
-Each is a network namespace, within one of this command's own that leads nowhere. It
-needs root, iproute2 and tcpdump.
+Each host is a network namespace inside an isolated namespace that this command creates.
+It needs root, iproute2 and tcpdump.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ react(ask, sys.argv[1:])
 
 
 async def ask(reactor: Any, file: str, shows: str) -> None:
-    """Ask, as s1r2, for what the cluster's own processes alone are told."""
+    """Make a call that only cluster members may make, identifying as s1r2."""
     configuration = load(Path(file))
     seams: Any = secured(configuration, outside(reactor), "s1r2")
     if shows == "nothing":
@@ -63,7 +63,7 @@ async def ask(reactor: Any, file: str, shows: str) -> None:
 
 
 class Hosts:
-    """All four; each has a data folder of its own."""
+    """The four hosts, each with its own data folder."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -109,7 +109,7 @@ class Hosts:
         return answer["ok"]
 
     def shop(self, user: str) -> None:
-        """Import a catalogue and buy of it, with the tools, from the fourth."""
+        """Import a catalogue and place an order from the fourth host, using the CLI."""
         (self.folder / "items.csv").write_text(
             f"id,name,price,stock\nQ,{ITEM},4.50,9\n"
         )
@@ -122,7 +122,7 @@ class Hosts:
 
     @contextmanager
     def captured(self, what: str) -> Iterator[list[str]]:
-        """Capture the first host's cable; afterwards the list has what was readable."""
+        """Capture the first host's traffic, and list the secrets found in it."""
         path, readable = self.folder / "capture", list[str]()
         command = ["tcpdump", "-n", "-i", "first", "--immediate-mode", "-w", "-"]
         with (
@@ -145,7 +145,9 @@ class Hosts:
         )
 
     def intrude(self) -> None:
-        """Pose as s1r2 with the right secret, and one thing wrong each time."""
+        """Connect as s1r2 with the right secret, but with one other setting wrong each
+        time.
+        """
         assert self.on_fourth("-c", ASK, "cartnet.ini", "all") == "answered\n"
         print("with all that s1r2 has: answered")
         assert self.on_fourth("-c", ASK, "cartnet.ini", "nothing") == "refused\n"
@@ -166,7 +168,9 @@ class Hosts:
             print(f"{what}: refused; as a member: {self.join(self.folder / what, why)}")
 
     def join(self, own: Path, why: str) -> str:
-        """Start a replica on the fourth; return how it is turned away."""
+        """Start a replica on the fourth host and return the logged reason for rejecting
+        it.
+        """
         self.cluster.start(
             "fourth",
             *("--config", "wrong.ini", "--replica", "s1r2", "--host", HOSTS[2]),

@@ -1,4 +1,4 @@
-"""Blocking clients of the line protocol and of the admin port, as anybody has them."""
+"""Simple blocking clients for the line protocol and the admin port."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ import socket
 from typing import Any
 
 ANSWER_SECONDS_MAX = 60.0
-"""Requests are answered within their time-out; a test waits no longer than this."""
+"""The longest that a test waits for a response, well above the request timeout."""
 
 TOKENS: set[str] = set()
-"""The session tokens that answers carried: none may be found where it must not be."""
+"""Every session token seen in a response, so that tests can check for leaks."""
 
 
 def tokens_in(content: bytes) -> set[str]:
-    """Find those tokens whose secret part, after the group's name, is in ``content``.
+    """Return the known tokens whose secret part occurs in ``content``.
 
-    One look at it, however many tokens there are.
+    The content is scanned once, however many tokens there are.
     """
     by_secret = {token.partition(".")[2].encode(): token for token in TOKENS}
     lengths = set(map(len, by_secret))
@@ -31,7 +31,7 @@ def tokens_in(content: bytes) -> set[str]:
 
 
 class Refused(Exception):
-    """An answer was an error."""
+    """The server responded with an error."""
 
     def __init__(self, error: dict[str, Any]) -> None:
         super().__init__(error["code"], error["message"])
@@ -41,13 +41,13 @@ class Refused(Exception):
 
 
 class Lost(Exception):
-    """The connection ended before the answer came."""
+    """The connection closed before the response arrived."""
 
 
 class Line:
     """One connection to a replica port.
 
-    :param seconds: how long each answer is waited for.
+    :param seconds: the timeout for each response.
     """
 
     def __init__(self, address: str, seconds: float = ANSWER_SECONDS_MAX) -> None:
@@ -71,7 +71,7 @@ class Line:
         self._socket.close()
 
     def send(self, line: bytes) -> None:
-        """Send bytes as they are."""
+        """Send raw bytes."""
         try:
             self._socket.sendall(line)
         except OSError as error:
@@ -103,10 +103,10 @@ class Line:
     def call(
         self, call: str, args: dict[str, Any] | None = None, **fields: Any
     ) -> dict[str, Any]:
-        """Do one call.
+        """Send a request and return its result.
 
-        :raises Refused: its answer is an error.
-        :raises Lost: no answer came.
+        :raises Refused: the response is an error.
+        :raises Lost: no response arrived.
         """
         request_id = self.request(call, args or {}, **fields)
         answer = self.receive()
@@ -118,12 +118,11 @@ class Line:
 
 
 class Admin:
-    """A connection to the admin port, as ``nc`` makes it.
+    """A plain-text connection to the admin port, like one made with ``nc``.
 
-    :ivar greeting: what it said first.
-
-    :param place: its port, or its path.
-    :param seconds: how long each reply is waited for.
+    :ivar greeting: the text received before the first prompt.
+    :param place: a TCP port number or the path of a Unix socket.
+    :param seconds: the timeout for each reply.
     """
 
     PROMPT = b"> "
@@ -150,12 +149,12 @@ class Admin:
         self._socket.close()
 
     def do(self, command: str) -> str:
-        """Type a command; return the lines of its reply."""
+        """Send a command and return its reply."""
         self._socket.sendall(command.encode() + b"\n")
         return self._until_prompt()
 
     def send(self, data: bytes) -> bytes:
-        """Send bytes as they are; return all that comes until the end."""
+        """Send raw bytes and return everything received until the connection closes."""
         self._socket.sendall(data)
         received = b""
         while more := self._socket.recv(65536):

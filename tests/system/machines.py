@@ -1,7 +1,8 @@
-"""Machines on one cable that can be read: network namespaces where this process may
-make any, and otherwise addresses of the loopback.
+"""Simulated machines on one network whose traffic can be captured.
 
-Linux gives each thread a network: what a machine's thread opens or starts is in that.
+They are network namespaces if this process may create them, and otherwise loopback
+addresses. On Linux the namespace belongs to a thread, so each machine has a thread
+whose sockets and child processes are in its network.
 """
 
 from __future__ import annotations
@@ -17,23 +18,23 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 NEW_NETWORK = 0x4000_0000
-"""``CLONE_NEWNET``; Python has a name for it from 3.12 on."""
+"""``CLONE_NEWNET``, which Python defines only from 3.12 on."""
 
 EVERY_PACKET = 0x0003
 PACKET_BYTES_MAX = 1 << 17
 ADDRESSES = slice(26, 34)
-"""Where an IPv4 packet says from whom it comes and to whom it goes."""
+"""The position of the source and destination addresses in an IPv4 Ethernet frame."""
 
 
 class Machine:
-    """:ivar address: its own, where it is on a cable."""
+    """One simulated machine, with its IP address on the shared network."""
 
     def __init__(self, address: str = "") -> None:
         self.address = address
         self._thread = ThreadPoolExecutor(1)
 
     def do(self, what: Callable[..., Any], *args: Any, **named: Any) -> Any:
-        """Call a function there."""
+        """Call a function on this machine's thread."""
         return self._thread.submit(what, *args, **named).result()
 
     def ip(self, command: str) -> None:
@@ -45,9 +46,9 @@ class Machine:
 
 
 class Cable:
-    """What passes between machines.
+    """The network between the machines, with a packet capture.
 
-    :ivar real: whether each machine has a network of its own.
+    :ivar real: whether each machine has its own network namespace.
     """
 
     def __init__(self, machines: Sequence[Machine], *, real: bool) -> None:
@@ -60,8 +61,11 @@ class Cable:
         self._reading: threading.Thread | None = None
 
     def connect(self) -> None:
-        """:raises OSError: this process may not, or there is no ``ip``.
-        :raises subprocess.CalledProcessError: the kernel knows none of it."""
+        """Set up the network and start capturing.
+
+        :raises OSError: this process lacks the permission, or ``ip`` is not installed.
+        :raises subprocess.CalledProcessError: the kernel lacks bridge or veth support.
+        """
         if self.real:
             self._own.do(_leave_network)
             self._own.ip("link add cable type bridge")
@@ -94,7 +98,7 @@ class Cable:
                         self._packets.append(packet)
 
     def heard(self) -> bytes | None:
-        """All that has passed; None where this process may not read it."""
+        """Return the captured packets, or None if this process may not capture."""
         return None if self._reading is None else b"\n".join(self._packets)
 
     def end(self) -> None:
@@ -107,7 +111,7 @@ class Cable:
 
 @contextlib.contextmanager
 def connected(count: int) -> Iterator[Cable]:
-    """Some machines: 10.0.0.1 and so on, or 127.10.0.1 where that cannot be had."""
+    """Provide machines at 10.0.0.N, or at 127.10.0.N if namespaces are unavailable."""
     for network, real in (("10.0.0", True), ("127.10.0", False)):
         machines = [Machine(f"{network}.{n + 1}") for n in range(count)]
         cable = Cable(machines, real=real)
@@ -125,6 +129,6 @@ def connected(count: int) -> Iterator[Cable]:
 
 
 def _leave_network() -> None:
-    """Give the thread that calls this an empty network of its own."""
+    """Move the calling thread into a new, empty network namespace."""
     if ctypes.CDLL(None, use_errno=True).unshare(NEW_NETWORK):
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))

@@ -1,4 +1,4 @@
-"""A console's ``/readyz`` and ``/metrics``, as a monitoring system reads them."""
+"""Reads a console's ``/readyz`` and ``/metrics`` as a monitoring system would."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 def request(
     cluster: Cluster, path: str, body: Any = None, session: str = ""
 ) -> tuple[int, str]:
-    """Return the status and text of a GET, or a POST of ``body``; 0 if none listens."""
+    """Send a GET, or a POST of ``body``. The status is 0 if nothing is listening."""
     connection = http.client.HTTPConnection(
         "127.0.0.1", cluster.console_port, timeout=CONDITION_SECONDS_MAX
     )

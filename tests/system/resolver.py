@@ -1,8 +1,8 @@
-"""A process as always, but that it asks a file for the addresses of host names.
+"""Runs a cartnet process that resolves host names from a file instead of DNS.
 
-Run as a script: ``resolver.py FILE PYTHON TWISTD ...`` becomes ``PYTHON TWISTD ...``.
-The file is a JSON object: each name has a list of addresses, which may be empty. Of a
-name that is not in it nothing is ever heard.
+``resolver.py FILE PYTHON TWISTD ...`` runs ``PYTHON TWISTD ...``. The file is a JSON
+object that maps each name to a list of addresses. Looking up a name with an empty list
+fails, and looking up a missing name hangs forever.
 """
 
 from __future__ import annotations

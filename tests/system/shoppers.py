@@ -1,4 +1,4 @@
-"""Clients that do not give up, and know afterwards what must be true."""
+"""Background clients that retry until acknowledged, then verify the results."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.system.lines import Refused
 from tests.system.waiting import eventually
 
 PATIENCE_SECONDS = 15.0
-"""A balancer that was isolated never answers what it has lost: ask another one."""
+"""An isolated balancer drops requests silently, so try another after this long."""
 
 PAUSE_SECONDS = 0.01
-"""Between two steps of a shopper: the machine has a cluster to run, too."""
+"""The pause between a shopper's steps, which leaves CPU time for the cluster."""
 
 
 class Client(threading.Thread, abc.ABC):
-    """Does one thing after the other until it is told to finish."""
+    """A thread that repeats :meth:`step` until it is stopped."""
 
     def __init__(self, customer: Customer) -> None:
         super().__init__(name=customer.user)
@@ -41,35 +41,35 @@ class Client(threading.Thread, abc.ABC):
             self._failure = failure
 
     def begin(self) -> None:
-        """Do what comes before the first step."""
+        """Prepare for the first step."""
 
     @abc.abstractmethod
     def step(self, number: int) -> None:
-        """Do one thing; steps are numbered from 1."""
+        """Perform one action. Steps are numbered from 1."""
 
     @abc.abstractmethod
     def progress(self) -> tuple[int, ...]:
-        """Counts that all grow while it gets on."""
+        """Return counters that all increase while the client makes progress."""
 
     def finish(self) -> None:
-        """Stop after the call in hand."""
+        """Stop after the current step and wait for the thread."""
         self.enough.set()
         self.join()
 
     def check(self) -> None:
-        """Raise what ended it before its time."""
+        """Re-raise the exception that ended the thread, if any."""
         if self._failure is not None:
             raise self._failure
 
 
 class Shopper(Client):
-    """Adds one unit at a time, checks out now and then, logs out and in at times.
+    """Adds one unit at a time, and periodically checks out or logs in again.
 
-    Every acknowledged unit is afterwards in an order or in the cart, once.
+    Every acknowledged unit must end up exactly once in an order or in the cart.
 
-    :ivar units: adds that were acknowledged.
-    :ivar orders: orders that were acknowledged, by id.
-    :ivar ended: sessions whose end was acknowledged.
+    :ivar units: the number of acknowledged additions.
+    :ivar orders: the acknowledged orders, by id.
+    :ivar ended: the sessions whose logout was acknowledged.
     """
 
     CHECKOUT_STEPS = 6
@@ -103,7 +103,9 @@ class Shopper(Client):
         return self.units, len(self.orders)
 
     def verify(self) -> int:
-        """Check that all that was acknowledged is there, once; return units ordered."""
+        """Check that each acknowledged write took effect once; return the units
+        ordered.
+        """
         self.check()
         with self.customer as customer:
             assert customer.call("whoami")["user"] == customer.user
@@ -117,7 +119,7 @@ class Shopper(Client):
         assert all(order["status"] == "placed" for order in orders), orders
         found = {order["id"]: order for order in orders}
         assert found.keys() == self.orders.keys(), (found, self.orders)
-        # A release may say more of an order than the one that it was made with.
+        # A newer release may add fields to an order.
         for name, order in self.orders.items():
             assert order.items() <= found[name].items(), (order, found[name])
         assert len(orders) == len(self.orders)
@@ -125,7 +127,7 @@ class Shopper(Client):
 
 
 def is_over(customer: Customer, session: str) -> bool:
-    """Whether a session is refused."""
+    """Return whether the server rejects a session."""
     try:
         customer.call("whoami", session=session)
     except Refused as refused:
@@ -134,7 +136,7 @@ def is_over(customer: Customer, session: str) -> bool:
 
 
 class Crowd:
-    """Shoppers that all buy one item, which nobody else buys."""
+    """A group of shoppers who all buy one item, which no other client buys."""
 
     ITEM = "crowded"
     STOCK = 1_000_000
@@ -146,15 +148,15 @@ class Crowd:
 
     @property
     def clients(self) -> Sequence[Client]:
-        """Everybody who is there."""
+        """All background clients."""
         return self.shoppers
 
     def customer(self, user: str, password: str = PASSWORD) -> Customer:
-        """Somebody who has not logged in yet."""
+        """Return a client for ``user`` that is not logged in yet."""
         return Customer(user, self._balancers, password, PATIENCE_SECONDS)
 
     def open(self, count: int) -> None:
-        """Put the item into the inventory and let ``count`` shoppers in."""
+        """Create the item and start ``count`` shoppers."""
         with self.operator() as operator:
             item = {"item": self.ITEM, "name": "Crowded", "price": 5}
             operator.call("put_item", {**item, "stock": self.STOCK})
@@ -163,11 +165,11 @@ class Crowd:
             client.start()
 
     def invite(self, count: int) -> list[Shopper]:
-        """Choose those who will shop."""
+        """Create the shoppers without starting them."""
         return [Shopper(self.customer(f"shopper{n}"), self.ITEM) for n in range(count)]
 
     def shop_on(self) -> None:
-        """Wait until everybody has got more of everything acknowledged."""
+        """Wait until every progress counter of every client has increased."""
         before = self._progress()
 
         def all_went_on() -> bool:
@@ -185,7 +187,7 @@ class Crowd:
         return [client.progress() for client in self.clients]
 
     def close(self) -> None:
-        """See everybody out."""
+        """Stop all clients."""
         for client in self.clients:
             client.enough.set()
         for client in self.clients:
@@ -203,12 +205,12 @@ class Crowd:
         assert stock[self.ITEM] + ordered == brought, (stock, ordered, brought)
 
     def restocked(self) -> int:
-        """How many units of the item were put into the inventory since the start."""
+        """Return the net number of units added to the item's stock since the start."""
         return 0
 
     @contextlib.contextmanager
     def operator(self) -> Iterator[Customer]:
-        """The operator, logged in."""
+        """Provide a client that is logged in as the operator."""
         with self.customer("operator", self._operator_password) as operator:
             operator.log_in()
             yield operator

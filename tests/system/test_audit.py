@@ -16,7 +16,7 @@ NAME = 'Tee "}, \\n <b>é'
 
 class AuditTests(SynchronousTestCase):
     def test_every_port(self) -> None:
-        """Each act is there once, whichever port it came by, and text stays text."""
+        """Each action is logged once, whichever port received it, with text escaped."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             cluster.start_all()
             cluster.wait_until_upgraded()

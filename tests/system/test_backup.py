@@ -1,4 +1,4 @@
-"""A backup of a shop that goes on, and a new cluster that is as it was."""
+"""Backing up a running shop and restoring it into a new cluster."""
 
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ LATER = {"lb": 1, "s1": 1, "it": 3}
 class BackupTests(SynchronousTestCase):
     @pytest.mark.standard
     def test_while_customers_shop(self) -> None:
-        """Leaders die while the shop is copied; it goes on with other replicas, and
-        each order that was answered before the backup is there. One more backup was
-        made by itself."""
+        """A backup taken during a failover holds every order acknowledged before it.
+
+        It is restored into groups of different sizes. A scheduled backup is also made.
+        """
         extra = "[backup]\nfolder = daily\n"
         with running(Path(self.mktemp()), GROUPS, extra=extra) as cluster:
             cluster.start_each()

@@ -1,4 +1,4 @@
-"""Lines that nobody should send, over a real socket."""
+"""Invalid requests of the line protocol, sent over a real socket."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ BAD_LINES: list[tuple[bytes, int | None]] = [
     (asks("list_orders", {"limit": 0}), 7),
     (asks("list_orders", {"limit": 1001}), 7),
 ]
-"""Lines, and the id that their one error carries."""
+"""Invalid lines, each with the id that its error response must carry."""
 
 BAD_ACCOUNTS: list[tuple[bytes, int | None]] = [
     (asks("create_account", {"username": "", "password": "long enough"}), 7),
@@ -82,7 +82,7 @@ BAD_ACCOUNTS: list[tuple[bytes, int | None]] = [
     (asks("create_account", {"username": "eve", "password": "x" * 129}), 7),
     (asks("create_account", {"username": "eve"}), 7),
 ]
-"""The same for a call that shards take from balancers alone."""
+"""Invalid ``create_account`` lines. Shards accept this call only from balancers."""
 
 NOT_ALLOWED: list[tuple[bytes, str]] = [
     (asks("add_to_cart", {"item": "nothing", "quantity": 1}), "not_found"),
@@ -99,14 +99,14 @@ NOT_ALLOWED: list[tuple[bytes, str]] = [
     (asks("login", {"username": "eve", "password": "is not here"}), "unauthenticated"),
     (asks("login", {"username": "ada", "password": "is not hers"}), "unauthenticated"),
 ]
-"""Lines in form that ask for too much, and the code of their one error."""
+"""Well-formed requests that must be rejected, each with the error code."""
 
 
 class BadLineTests(SynchronousTestCase):
-    """One clear error each, and nothing is changed by it."""
+    """Each invalid request gets one error and changes nothing."""
 
     def test_bad_lines(self) -> None:
-        """A line out of form gets one error, and its connection and the state stay."""
+        """A malformed line gets one error and leaves the connection usable."""
         with running(Path(self.mktemp()), SMALL) as cluster:
             cluster.start_all()
             with Customer("ada", cluster.balancers) as ada:
@@ -143,15 +143,14 @@ class BadLineTests(SynchronousTestCase):
                 error = received["error"]
                 self.assertEqual(error["code"], "bad_request", sent[:200])
                 self.assertLess(len(error["message"]), 500)
-                # Whatever else it said would come before this one's answer.
+                # A second response to the bad line would arrive before the ping's.
                 ping = json.dumps({"id": f"ping{number}", "call": "ping"})
                 line.send(ping.encode() + b"\n")
                 self.assertEqual(line.receive(), {"id": f"ping{number}", "ok": {}})
             self.assertEqual(line.call("whoami", session=session)["user"], "ada")
 
     def test_lost_framing(self) -> None:
-        """What is no line of JSON at all gets one error and the end of its connection;
-        the next one is served."""
+        """Non-JSON input gets one error and a close; the next connection works."""
         greeting = b"GET / HTTP/1.1\r\nHost: shop\r\nContent-Length: 9\r\n\r\n"
         post = b'POST /x HTTP/1.1\r\n\r\n{"id": 1, "call": "ping"}\n'
         with running(Path(self.mktemp()), SMALL) as cluster:
@@ -176,7 +175,7 @@ class BadLineTests(SynchronousTestCase):
         self.assertRaises(Lost, line.receive)
 
     def _send_too_much(self, line: Line) -> None:
-        """Send a good line, one of two MiB in pieces, and one that must not count."""
+        """Send a valid line, a 2 MiB line, and a line that must be ignored."""
         line.send(b'{"id": 0, "call": "ping"}\n')
         self.assertEqual(line.receive(), {"id": 0, "ok": {}})
         piece = b"x" * 65_536
@@ -186,12 +185,13 @@ class BadLineTests(SynchronousTestCase):
             line.send(b'\n{"id": 1, "call": "ping"}\n')
             self._ends_with_one_error(line)
         except Lost:
-            # What it had not read when it closed makes the kernel take back the error.
+            # Closing with unread data sends a TCP reset, which may discard the error.
             return
 
     def test_strangers(self) -> None:
-        """Nobody takes part in a group, or calls what is for the cluster alone, without
-        proof."""
+        """A client without the cluster secret cannot join a group or make internal
+        calls.
+        """
         hello = {
             "version": 1,
             "cluster": "test",

@@ -1,4 +1,4 @@
-"""Starts that must not succeed: one line on standard error, and a status."""
+"""Starts that must fail with one line on standard error and a non-zero status."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ ONE_EACH = {"lb": 1, "s1": 1, "it": 1}
 
 @contextlib.contextmanager
 def held(port: int) -> Iterator[None]:
-    """Hold a port, as a stranger that says nothing does."""
+    """Occupy a port with a listener that never responds."""
     with socket.socket() as stranger:
         stranger.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         stranger.bind(("127.0.0.1", port))
@@ -30,7 +30,7 @@ def held(port: int) -> Iterator[None]:
 
 
 class BadStartTests(SynchronousTestCase):
-    """What cannot be had ends the start and is named; what runs is left alone."""
+    """A failed start names its cause and leaves running processes alone."""
 
     def assert_refused(
         self, cluster: Cluster, *options: str, words: tuple[str, ...]
@@ -40,8 +40,7 @@ class BadStartTests(SynchronousTestCase):
             self.assertIn(word, line)
 
     def test_second_start(self) -> None:
-        """A second start in the same folder is refused, whole or for one replica, and
-        the first goes on."""
+        """A second start in the same folder fails and leaves the first running."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all()
             pid = str(cluster.processes["all"].pid)
@@ -55,7 +54,7 @@ class BadStartTests(SynchronousTestCase):
             cluster.stop()
 
     def test_not_waited_for(self) -> None:
-        """A process that has ended is not waited for: what it said is told at once."""
+        """The test helper reports an exited process instead of waiting for it."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir(parents=True)
         cluster = Cluster(folder, ONE_EACH)
@@ -69,8 +68,7 @@ class BadStartTests(SynchronousTestCase):
         self.assertIn("all.err: cartnet: ", told)
 
     def test_taken_ports(self) -> None:
-        """A port that a stranger has is named: a replica's, and the admin port, which
-        one replica's process does without only where its own cluster has it."""
+        """The error names the replica port or admin port that another program holds."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             address = cluster.addresses["s1r0"]
             with held(int(address.rpartition(":")[2])):
@@ -83,13 +81,12 @@ class BadStartTests(SynchronousTestCase):
                     self.assert_refused(
                         cluster, *options, words=("admin port", admin_port, "--admin")
                     )
-            # Nothing was left behind that would stop a good start.
+            # The failed starts left nothing behind that blocks a valid one.
             cluster.start_all()
             cluster.stop()
 
     def test_unfit_endpoints(self) -> None:
-        """A key that is missing and an option that is none are named, of the console's
-        port and of the admin port."""
+        """A missing key file or unknown option in an endpoint is named in the error."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             tls = "ssl:0:interface=127.0.0.1:privateKey=no.pem:certKey=no.pem"
             unknown = "tcp:0:interface=127.0.0.1:colour=blue"
@@ -106,8 +103,7 @@ class BadStartTests(SynchronousTestCase):
             self.assertNotIn("Traceback", cluster.logs())
 
     def test_in_the_background(self) -> None:
-        """Who starts a cluster in the background is told, too, that it has failed, and
-        by what; the log has the whole line."""
+        """A daemon reports its failed start to the caller and to the log."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir(parents=True)
         cluster = Cluster(folder, ONE_EACH)
@@ -131,7 +127,7 @@ class BadStartTests(SynchronousTestCase):
         eventually(lambda: not pid.exists(), "the process has gone in order")
 
     def test_log_that_cannot_be_written(self) -> None:
-        """A log file that cannot be opened is named: the process's, or a replica's."""
+        """The error names the process's or replica's log file that cannot be opened."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             for name in ("cartnet.log", "it0.log"):
                 path = cluster.folder / "logs" / name
@@ -142,8 +138,9 @@ class BadStartTests(SynchronousTestCase):
                 path.rmdir()
 
     def test_admin_port_of_the_own_cluster(self) -> None:
-        """A process for one replica goes on without the admin port where another one of
-        its cluster has it, and says so; not where --admin asks for it."""
+        """A second process skips the admin port that the first holds, unless --admin is
+        set.
+        """
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start("first", "--replica", "lb0", "--replica", "s1r0")
             cluster.wait_until_says("first", "serving")
@@ -164,8 +161,9 @@ class BadStartTests(SynchronousTestCase):
             cluster.stop()
 
     def test_wrong_databases(self) -> None:
-        """A database of another replica, a file that is no database and one of another
-        program are named, and left as they were."""
+        """Another replica's database, or a non-database file, is rejected and left
+        intact.
+        """
         with running(Path(self.mktemp()), {"lb": 1, "s1": 2, "it": 1}) as cluster:
             cluster.start_all()
             cluster.stop()
@@ -187,7 +185,7 @@ class BadStartTests(SynchronousTestCase):
             cluster.stop()
 
     def test_other_cluster(self) -> None:
-        """Databases of a cluster with another name are refused with both names."""
+        """Databases of another cluster are rejected with both cluster names."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all()
             cluster.stop()
@@ -196,7 +194,7 @@ class BadStartTests(SynchronousTestCase):
             self.assert_refused(cluster, "--role", "all", words=("test", "other"))
 
     def test_bad_configuration(self) -> None:
-        """A mistake in the configuration is named with its file, section and key."""
+        """A configuration error names the file, section and key."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             for extra, words in (
                 ("colour = blue\n", ("cartnet.ini", "admin", "colour")),

@@ -1,4 +1,4 @@
-"""Leaders that are busy keep their office (L3)."""
+"""Heavy load does not cost a leader its leadership (L3)."""
 
 from __future__ import annotations
 
@@ -16,11 +16,10 @@ ITEMS = 1_000
 
 
 class BusyTests(SynchronousTestCase):
-    """One process with everything in it, and much to do at once."""
+    """A whole cluster in one heavily loaded process."""
 
     def test_no_election_while_leaders_are_busy(self) -> None:
-        """A storm of logins, each of which is slow on purpose, beside the import of a
-        large catalogue, changes no term."""
+        """Many concurrent logins and a large catalogue import cause no election."""
         with running(Path(self.mktemp()), ONE_SHARD) as cluster:
             cluster.start_all()
             for group in cluster.groups:
@@ -55,7 +54,7 @@ class BusyTests(SynchronousTestCase):
 
 
 def in_parallel(customers: list[Customer], what: object) -> None:
-    """Have all customers do something at once, and wait for them."""
+    """Call ``action`` for each client in its own thread, and wait for all of them."""
     assert callable(what)
     threads = [threading.Thread(target=what, args=(each,)) for each in customers]
     for thread in threads:

@@ -1,4 +1,4 @@
-"""A catalogue's file, and the command that brings it in, beside a real cluster."""
+"""Importing catalogue files into a real cluster with the command line."""
 
 from __future__ import annotations
 
@@ -17,18 +17,19 @@ from tests.tools.balancers import Balancer
 
 ITEMS = 7 * STAGED_ITEMS_MAX
 REQUESTS = 10
-"""A login, a look at all items, a request for each part, and one for the whole."""
+"""One login, one listing, one request per part and one to commit the import."""
 
 NAMES = ("สบู่มะลิอ่อน", "Синяя кружка 400", "陶瓷馬克杯藍色大號")
-"""With a picture each, so many bytes fit 4,000 times."""
+"""These names are short enough for 4,000 items with a picture each."""
 
 
 class FullCatalogueTests(SynchronousTestCase):
-    """As many items as a catalogue holds, in three scripts, with pictures."""
+    """A catalogue of the maximum size, with names in three scripts and pictures."""
 
     def test_there_and_back(self) -> None:
-        """They come in, one of them changes, and they come out as a file that changes
-        nothing. A file of names that are too long together is refused as a whole."""
+        """A full catalogue survives import and export; an oversized one is rejected
+        whole.
+        """
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}) as cluster:
             cluster.start_all()
             cluster.wait_until_upgraded()
@@ -69,8 +70,7 @@ class KilledImportTests(SynchronousTestCase):
     """``kill -9`` of ``cartnet import-catalog``."""
 
     def test_any_moment(self) -> None:
-        """Killed at any request, it leaves the old catalogue or the new one, and no
-        mixture; what it has left behind disturbs no later run."""
+        """A killed import leaves either the old or the new catalogue."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}) as cluster:
             cluster.start_all()
             cluster.wait_until_upgraded()
@@ -91,7 +91,7 @@ class KilledImportTests(SynchronousTestCase):
             cluster.stop()
 
     def write(self, cluster: Cluster, name: str, price: int) -> dict[str, int]:
-        """Write a catalogue, half of whose items the other one has, too."""
+        """Write a catalogue that shares half of its items with the other test file."""
         first = price * ITEMS // 2
         items = {f"I{at}": 100 * price for at in range(first, first + ITEMS)}
         rows = [f"{item},An item,{price}.00,5\n" for item in items]
@@ -104,8 +104,9 @@ class KilledImportTests(SynchronousTestCase):
         return {item["id"]: item["price"] for item in items}
 
     def last_request(self, cluster: Cluster, killed_at: int) -> str:
-        """Import the new catalogue, killed before the answer to one of its requests;
-        return which call that was."""
+        """Run an import, kill it during request number ``killed_at``, and name that
+        call.
+        """
         count = 0
 
         def says(request: dict[str, Any]) -> dict[str, Any] | None:

@@ -1,4 +1,4 @@
-"""A console in a process of its own, and the tools that speak to it."""
+"""A console in its own process, and the commands that connect to it."""
 
 from __future__ import annotations
 
@@ -16,11 +16,12 @@ CATALOGUE = "id,name,price,stock\nmug,Mug,450,7\nteapot,Teapot,2300,2\n"
 
 
 class ConsoleAloneTests(SynchronousTestCase):
-    """``--role console``, beside a cluster that other processes run."""
+    """``--role console``, with the replicas in another process."""
 
     def test_tools(self) -> None:
-        """``ctl`` and ``import-catalog`` do through a console what they do without;
-        what they cannot do they say in a line."""
+        """``ctl`` and ``import-catalog`` work through a console and report errors in a
+        line.
+        """
         with running(Path(self.mktemp()), console=True) as cluster:
             cluster.start("cluster", "--role", "all", "--console", "none")
             cluster.start("console", "--role", "console")
@@ -71,8 +72,7 @@ class ConsoleAloneTests(SynchronousTestCase):
             )
 
     def test_foreign_data(self) -> None:
-        """A console needs nothing of the data folder: it starts where it may not even
-        look into it."""
+        """A console starts even if the data folder is inaccessible."""
         with running(Path(self.mktemp()), console=True) as cluster:
             cluster.start("cluster", "--role", "all", "--console", "none")
             cluster.start("console", "--role", "console", "--data", "x" * 300)
@@ -80,8 +80,7 @@ class ConsoleAloneTests(SynchronousTestCase):
             cluster.stop()
 
     def test_outlives_the_cluster(self) -> None:
-        """A console goes on while no group answers: it says that it is not ready, and
-        serves again once they do."""
+        """A console reports not ready while the cluster is down, and then recovers."""
         with running(Path(self.mktemp()), console=True) as cluster:
             cluster.start("console", "--role", "console")
             cluster.start("cluster", "--role", "all", "--console", "none")

@@ -13,12 +13,11 @@ from tests.system.waiting import eventually
 
 
 class CrashTests(SynchronousTestCase):
-    """SIGKILL to everything at once, and a start (S1, S2, S6 to S8)."""
+    """All processes get SIGKILL at once and are restarted (S1, S2, S6 to S8)."""
 
     @pytest.mark.standard
     def test_one_process(self) -> None:
-        """The one process killed in mid-write, twice, loses nothing acknowledged and
-        does nothing twice."""
+        """Killing the only process twice loses and repeats no acknowledged write."""
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.crowd(6) as crowd:
@@ -33,8 +32,7 @@ class CrashTests(SynchronousTestCase):
             cluster.stop()
 
     def test_twelve_processes(self) -> None:
-        """Twelve processes killed at once in mid-write lose nothing acknowledged and do
-        nothing twice."""
+        """Killing twelve processes at once loses and repeats no acknowledged write."""
         with running(Path(self.mktemp())) as cluster:
             cluster.start_each()
             with cluster.crowd(4) as crowd:
@@ -52,8 +50,7 @@ class CrashTests(SynchronousTestCase):
         return {name: beat["term"] for name, beat in beats.items() if beat}
 
     def _terms_went_on(self, cluster: Cluster, before: dict[str, int]) -> None:
-        """Terms and votes not on disk: a restart would begin at term 0 again, and two
-        leaders could be elected in one term."""
+        """Check that terms were persisted, so that no term can have two leaders."""
         for group in cluster.groups:
             highest = max(before.get(name, 0) for name in cluster.members(group))
             eventually(

@@ -53,7 +53,7 @@ def installed(folder: Path, count: int) -> Iterator[list[Server]]:
 
 
 def set_keys(file: Path, keys: str) -> None:
-    """Edit a configuration as the page says."""
+    """Merge INI settings into a configuration file."""
     parser = configparser.ConfigParser(interpolation=None)
     parser.read(file)
     parser.read_string(keys)
@@ -70,7 +70,7 @@ def post(server: Server, url: str, body: object, options: str = "") -> str:
 
 
 def log_in(server: Server, origin: str, options: str = "") -> None:
-    """Log in as the operator, with the password from where the page says it is."""
+    """Log in as the operator, with the password from the documented file."""
     file = server.path("/var/lib/cartnet/operator-password")
     password = eventually(lambda: file.exists() and file.read_text(), "a password")
     body = {"username": "operator", "password": str(password).strip()}
@@ -79,7 +79,7 @@ def log_in(server: Server, origin: str, options: str = "") -> None:
 
 @pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 def test_one_server(tmp_path: Path) -> None:
-    """A new shop starts, is reached by HTTPS in both ways, and is backed up."""
+    """A new shop starts, serves HTTPS with and without nginx, and makes a backup."""
     (keys,) = blocks("On one server", "ini")
     _, start, list_replicas = blocks("On one server")
     (proxy,) = blocks("HTTPS")
@@ -117,7 +117,7 @@ def test_one_server(tmp_path: Path) -> None:
 
 
 def test_one_server_with_earlier_data(tmp_path: Path) -> None:
-    """The accounts of a shop that ran in the checkout are there in the service."""
+    """The accounts of a shop that ran in the checkout are kept by the service."""
     (keys,) = blocks("On one server", "ini")
     copy_data, start, _ = blocks("On one server")
     ada = {"username": "ada", "password": PASSWORD}
@@ -140,7 +140,7 @@ SSH = """
 ssh() { [ "$1 $2 $3" = "root@10.0.0.1 mkdir -p" ] && mkdir -p "$SERVER$4"; }
 scp() { to=${!#}; cp "${@:1:$#-1}" "$SERVER${to#root@10.0.0.1:}"; }
 """
-"""Stand-ins that work on the files of a server, whose root folder is ``$SERVER``."""
+"""Fake ssh and scp commands that work on the server's files under ``$SERVER``."""
 
 
 class Workstation:
@@ -152,7 +152,7 @@ class Workstation:
         folder.mkdir()
 
     def run(self, commands: str, host: int = 0) -> None:
-        """Run commands that the page prints for the first host, for any host."""
+        """Run the page's commands, adapted from the first host to ``host``."""
         files = self._servers[host].path("")
         commands = commands.replace("}0*.pem", f"}}{host}*.pem")
         path = f"{sysconfig.get_path('scripts')}{os.pathsep}{os.environ['PATH']}"
@@ -217,7 +217,8 @@ def test_three_hosts(tmp_path: Path) -> None:
             buy(servers[0], f"round{number}")
             own.run(commands, 1)
             own.run(commands, 2)
-            # A handshake that began with the former files must not meet the next round.
+            # Restart again, so that no handshake with the old files overlaps the next
+            # round.
             restart(servers[0])
         for server in servers:
             assert "TLS:" not in server.path("/var/log/cartnet/cartnet.log").read_text()

@@ -1,4 +1,4 @@
-"""Idle clients, as many as a process may have descriptors, shut nobody out."""
+"""Idle clients that use up all file descriptors do not lock out new clients."""
 
 from __future__ import annotations
 
@@ -17,11 +17,10 @@ DESCRIPTORS = 400
 
 
 class DescriptorTests(SynchronousTestCase):
-    """A process that may open few files (L1)."""
+    """A process with a low limit on open files (L1)."""
 
     def test_idle_clients(self) -> None:
-        """New shoppers, browsers and operators come in, and the log says what is short,
-        once."""
+        """New clients can still connect, and the shortage is logged once."""
         with running(Path(self.mktemp()), ONE_EACH, console=True) as cluster:
             start_limited(cluster, f"ulimit -n {DESCRIPTORS}")
             with contextlib.ExitStack() as idle:
@@ -36,7 +35,7 @@ class DescriptorTests(SynchronousTestCase):
             self.assertEqual(told.count(f"of {DESCRIPTORS} descriptors"), 1)
 
     def test_soft_limit(self) -> None:
-        """A limit that a process may raise itself limits nobody."""
+        """The process raises a low soft limit, so no idle client is dropped."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             start_limited(cluster, f"ulimit -S -n {DESCRIPTORS}")
             with contextlib.ExitStack() as idle:
@@ -51,7 +50,7 @@ class DescriptorTests(SynchronousTestCase):
 
 
 def start_limited(cluster: Cluster, limit: str) -> None:
-    """Start the whole cluster in one process behind a shell's ``limit``."""
+    """Start the cluster in one process after running the shell command ``limit``."""
     shell = ["sh", "-c", f'{limit} && exec "$@"', "sh"]
     cluster.start("all", "--role", "all", wrapper=shell)
     cluster.wait_until_serving()

@@ -1,4 +1,4 @@
-"""The examples, as somebody runs them beside a real cluster."""
+"""The programs in examples/, run against a real cluster."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ KILLS = 8
 
 
 def token(operator: Customer, *rights: str) -> str:
-    """Make a token for a program."""
+    """Create an API token."""
     made = operator.call("create_token", {"name": "example", "rights": [*rights]})
     return str(made["token"])
 
 
 def events(operator: Customer) -> list[tuple[Any, ...]]:
-    """What has become of all orders, as the feed has it."""
+    """Return the cursor, order id, status and total of every order event."""
     found: list[tuple[Any, ...]] = []
     after: dict[str, str] = {}
     while True:
@@ -43,11 +43,10 @@ def events(operator: Customer) -> list[tuple[Any, ...]]:
 
 
 class BookkeepingTests(SynchronousTestCase):
-    """A program that reacts to every order."""
+    """The example that records every order event."""
 
     def test_exactly_once(self) -> None:
-        """It is killed at random moments, and so is each group's leader: still its book
-        has each change of each order once, in the feed's order."""
+        """Each event is recorded once and in order, despite crashes."""
         chance = random.Random()
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
@@ -96,7 +95,7 @@ class BookkeepingTests(SynchronousTestCase):
         cluster.do(f"start {leader}")
 
     def let_write(self, book: Path, more: int) -> None:
-        """Wait until the book has some more entries."""
+        """Wait until the example's database has ``more`` new entries."""
         before = len(self.entries(book))
         eventually(lambda: len(self.entries(book)) >= before + more, "it writes")
 
@@ -105,16 +104,16 @@ class BookkeepingTests(SynchronousTestCase):
         try:
             return connection.execute("SELECT * FROM entries ORDER BY rowid").fetchall()
         except sqlite3.OperationalError:
-            return []  # It has not begun yet.
+            return []  # The table does not exist yet.
         finally:
             connection.close()
 
 
 class PaymentsTests(SynchronousTestCase):
-    """The provider that takes no money."""
+    """The example of a payment provider."""
 
     def test_paid(self) -> None:
-        """An order that is paid there is placed; a bill has the shop's total."""
+        """The provider bills the order's total, and paying there places the order."""
         [port] = free_ports(1)
         extra = "[shop]\npayment = outside\n"
         groups = {"lb": 1, "s1": 1, "it": 1}

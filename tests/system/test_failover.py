@@ -1,4 +1,4 @@
-"""Leaders that are killed while people shop."""
+"""Leaders are killed while customers shop."""
 
 from __future__ import annotations
 
@@ -15,12 +15,14 @@ ONE_SHARD = {"lb": 3, "s1": 3, "it": 3}
 
 
 class FailoverTests(SynchronousTestCase):
-    """What was acknowledged stays, whoever is killed (S1, S6 to S8, L1, L2, L4)."""
+    """Acknowledged writes survive a failover (S1, S6 to S8, L1, L2, L4)."""
 
     @pytest.mark.standard
     def test_each_leader_is_killed(self) -> None:
-        """A kill of any group's leader loses no acknowledged write and repeats none;
-        shopping goes on, and the killed one catches up and leads again."""
+        """Killing each group's leader loses and repeats no acknowledged write.
+
+        Shopping continues, and the restarted replica catches up and leads again.
+        """
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.crowd(6) as crowd:
@@ -39,8 +41,11 @@ class FailoverTests(SynchronousTestCase):
             cluster.stop()
 
     def test_acknowledged_before_a_majority_has_it(self) -> None:
-        """A leader without a majority acknowledges no write, and answers no read but a
-        stale one; the key tells later what became of the write."""
+        """A leader without a majority acknowledges no write and serves only stale
+        reads.
+
+        Retrying the write later with its idempotency key applies it once.
+        """
         unsure = {"timeout", "unavailable", "not_leader"}
         with running(Path(self.mktemp()), ONE_SHARD) as cluster:
             cluster.start_all()
@@ -76,7 +81,7 @@ class FailoverTests(SynchronousTestCase):
             cluster.stop()
 
     def test_restarted_follower_applies_its_log_twice(self) -> None:
-        """After restarts every replica has the same stock, each order taken once."""
+        """After restarts, every replica has subtracted the order from stock once."""
         with running(Path(self.mktemp()), ONE_SHARD) as cluster:
             cluster.start_all()
             with Customer("ada", cluster.balancers) as ada:

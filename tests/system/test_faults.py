@@ -1,4 +1,4 @@
-"""Replicas that are paused, isolated and told to hand over, from the admin line."""
+"""Pausing and isolating replicas, and transferring leadership, by admin command."""
 
 from __future__ import annotations
 
@@ -17,12 +17,13 @@ CHAOS = "chaos = yes\n"
 
 
 class FaultTests(SynchronousTestCase):
-    """The shop goes on around one replica that hangs or cannot be reached (L1 to L4),
-    and loses nothing (S1, S6 to S8)."""
+    """One hung or unreachable replica does not stop the shop (L1 to L4).
+
+    No data is lost (S1, S6 to S8).
+    """
 
     def test_faults_while_people_shop(self) -> None:
-        """Each leader is paused, then isolated: another one takes over, and gives the
-        office back after the fault has ended."""
+        """A paused or isolated leader is replaced, and leads again once healed."""
         with running(Path(self.mktemp()), ONE_SHARD, extra=CHAOS) as cluster:
             cluster.start_all()
             with cluster.crowd(4) as crowd:
@@ -35,7 +36,7 @@ class FaultTests(SynchronousTestCase):
             cluster.stop()
 
     def _faults(self, cluster: Cluster, begin: str, state: str, end: str) -> None:
-        """Have every group's leader go, and come back."""
+        """Inject a fault into each leader, wait for a successor, and heal it."""
         leaders = {group: cluster.members(group)[0] for group in cluster.groups}
         past = {"pause": "paused", "isolate": "isolated"}[begin]
         for group, name in leaders.items():
@@ -57,8 +58,9 @@ class FaultTests(SynchronousTestCase):
         )
 
     def test_processes_of_one_replica(self) -> None:
-        """Admin lines reach a replica that hangs although its process has no other
-        port, and the same socket answers again afterwards."""
+        """Fault commands work on single-replica processes, and connections survive
+        them.
+        """
         with running(Path(self.mktemp()), FEW, extra=CHAOS) as cluster:
             cluster.start("lb0", "--replica", "lb0")
             for name in ("s1r0", "s1r1", "s1r2", "it0"):
@@ -68,7 +70,7 @@ class FaultTests(SynchronousTestCase):
             cluster.stop()
 
     def test_child_processes(self) -> None:
-        """So it is for children of one supervising process."""
+        """Fault commands also work on a supervisor's child processes."""
         with running(Path(self.mktemp()), FEW, extra=CHAOS) as cluster:
             cluster.start_all("--processes")
             self._all_commands(cluster)
@@ -97,7 +99,8 @@ class FaultTests(SynchronousTestCase):
             self.assertEqual(cluster.do("kill s1r1"), "killed s1r1\n")
             self.assertEqual(cluster.do(f"{fault} s1r1"), "error: s1r1 is dead\n")
             cluster.do("start s1r1")
-            # What nobody supervises is started here; a child may be late to answer.
+            # The test has to restart a process that has no supervisor. A supervised
+            # child may be slow to respond.
             if "s1r1" in cluster.processes:
                 cluster.processes.pop("s1r1").wait()
                 cluster.start_replica("s1r1")
@@ -128,7 +131,7 @@ class FaultTests(SynchronousTestCase):
         cluster.do("resume s1r2")
 
     def test_switched_off(self) -> None:
-        """Without ``chaos`` there are no faults; an office can be handed over."""
+        """Without ``chaos = yes``, faults are rejected but transfers still work."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 3, "it": 1}) as cluster:
             cluster.start_all()
             for command in ("pause s1r1", "isolate s1r1", "heal s1r1", "heal"):

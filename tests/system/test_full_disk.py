@@ -1,5 +1,4 @@
-"""A disk that refuses what it is asked for stops its replica, and no other, for as long
-as it does so."""
+"""A disk error stops only the affected replica, and only while the error lasts."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ from tests.system.waiting import eventually
 
 INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 WRITES_MAX = 5_000
-"""After so many writes whatever room a full disk had left is used."""
+"""Enough writes to use up any space left on a full disk."""
 
 COMPLAINT = "this replica stops: its disk says .*; it opens its file again by itself"
 
@@ -40,24 +39,23 @@ def fsync(descriptor):
 os.fsync = fsync
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
-"""Becomes the Python script behind it, whose syncs of it2's database fail as long as
-the file that is named first exists."""
+"""A wrapper that runs a Python script with a failing fsync. Syncs of it2's database
+fail while the file named by the first argument exists.
+"""
 
 
 class FullDiskTests(SynchronousTestCase):
-    """The disk of the inventory's replica it2 refuses to write (L1, L5)."""
+    """Writes fail on the disk of the inventory replica it2 (L1, L5)."""
 
     def test_full_file_system(self) -> None:
-        """Beside the others in one process a replica stops, alone, when its file
-        system has no room, and comes back once there is."""
+        """A full file system stops one replica of a process until space is freed."""
         folder = Path(self.mktemp()).absolute()
         unshare = may_mount()
         disk = LimitedFiles() if unshare is None else SmallFileSystem(unshare, folder)
         self._stops_alone(folder, disk)
 
     def test_limited_files(self) -> None:
-        """In a process of its own a replica stops, alone, when its files may not grow,
-        and comes back once they may; the process goes on."""
+        """A file size limit stops a child's replica until it is lifted."""
         self._stops_alone(Path(self.mktemp()).absolute(), LimitedFiles())
 
     def test_locked_database(self) -> None:
@@ -82,8 +80,10 @@ class FullDiskTests(SynchronousTestCase):
             cluster.stop()
 
     def test_failed_sync(self) -> None:
-        """Once a sync has failed a replica stops for good, and its file is lost,
-        however well it reads; started again it is brought up to date by the others."""
+        """After a failed fsync, the replica stops and its file is quarantined.
+
+        When it is restarted, it gets the data from the other replicas.
+        """
         with running(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
             broken = cluster.folder / "broken"
             wrapper = [sys.executable, "-c", BREAKS_SYNCS, str(broken)]
@@ -121,7 +121,7 @@ class FullDiskTests(SynchronousTestCase):
                 disk.make_room()
                 cluster.wait_until_listed("it2", "alive")
                 cluster.wait_until_caught_up("it")
-                # With it1 away nothing is written but by the one that came back.
+                # With it1 down, a write needs the replica that came back.
                 self.assertEqual(admin.do("kill it1"), "killed it1\n")
                 set_stock(admin, 43)
                 self.assertEqual(admin.do("start it1"), "started it1\n")
@@ -141,7 +141,7 @@ class FullDiskTests(SynchronousTestCase):
 
 
 class Disk(Protocol):
-    """What it2 writes to."""
+    """The disk that it2 writes to."""
 
     def start(self, cluster: Cluster) -> None:
         """Start the cluster, with it2 on this disk."""
@@ -151,11 +151,11 @@ class Disk(Protocol):
     def make_room(self) -> None: ...
 
     def end(self) -> None:
-        """The cluster has ended."""
+        """Clean up after the cluster has stopped."""
 
 
 class SmallFileSystem:
-    """A file system of its own, which only the processes of the cluster see."""
+    """A small file system that only the cluster's processes can see."""
 
     def __init__(self, unshare: Sequence[str], folder: Path) -> None:
         self._unshare = unshare
@@ -182,12 +182,12 @@ class SmallFileSystem:
         self._ballast.unlink()
 
     def end(self) -> None:
-        # It leads nowhere any more.
+        # The link's target disappeared with the mount.
         self._link.unlink()
 
 
 class LimitedFiles:
-    """it2's process may not make its database any larger."""
+    """Simulates a full disk with a file size limit on it2's process."""
 
     def start(self, cluster: Cluster) -> None:
         cluster.start_all("--processes")
@@ -204,7 +204,7 @@ class LimitedFiles:
 
 
 def limit_files(cluster: Cluster, name: str, size: int) -> None:
-    """Let a replica's process make no file larger than ``size``, in bytes."""
+    """Limit the size of a replica process's files to ``size`` bytes."""
     pid = cluster.pid(name)
     assert pid is not None
     _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
@@ -212,7 +212,7 @@ def limit_files(cluster: Cluster, name: str, size: int) -> None:
 
 
 def may_mount() -> Sequence[str] | None:
-    """Say how a process comes to mounts of its own; None where it may not."""
+    """Return a command prefix for a private mount namespace, or None if not allowed."""
     for unshare in (["unshare", "-m"], ["unshare", "-Urm"]):
         mount = [*unshare, "mount", "-t", "tmpfs", "none", os.curdir]
         with contextlib.suppress(FileNotFoundError):

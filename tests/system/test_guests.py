@@ -39,7 +39,7 @@ def test_orders_move_to_the_account(request, tmp_path, on_postgresql):
                 newer, older = customer.call("list_orders")["orders"]
                 assert (newer["id"], older["id"]) == (unpaid, cancelled)
                 assert older["changes"][0]["by"] == name
-                # The guest's idempotency keys did not move along.
+                # The guest's idempotency keys were not transferred.
                 assert buy(customer, "second") != unpaid
         cluster.stop()
         if not on_postgresql:

@@ -1,4 +1,4 @@
-"""Three hosts with the configuration of `deploy/`, and others who are none of them."""
+"""Three hosts with the configuration in deploy/, and impostors that are rejected."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ SCRIPTS = Path(sysconfig.get_path("scripts"))
 
 
 class Host:
-    """One machine's folders, and what runs there."""
+    """One machine's folders and processes."""
 
     def __init__(self, cable: Cable, machine: Machine, folder: Path) -> None:
         self.machine = machine
@@ -39,7 +39,7 @@ class Host:
         self._options = () if cable.real else ("--host", machine.address)
         text = EXAMPLE.read_text()
         if not cable.real:
-            # There the hosts have one loopback together.
+            # Without namespaces, all hosts share one loopback interface.
             text = text.replace("127.0.0.1", machine.address)
             text = text.replace("10.0.0.", "127.10.0.")
         text = text.replace("# secret =", f"secret = {SECRET}")
@@ -55,7 +55,7 @@ class Host:
 
     @contextlib.contextmanager
     def running(self, *options: str) -> Iterator[subprocess.Popen[bytes]]:
-        """Run what the example's service runs."""
+        """Run the same command as the shipped systemd service."""
         command = [sys.executable, str(SCRIPTS / "twistd"), "-n", "--pidfile="]
         with (self.folder / "out").open("ab") as out:
             process: subprocess.Popen[bytes] = self.machine.do(
@@ -78,7 +78,7 @@ class Host:
 
 
 class TlsLine(Line):
-    """What a shopper's program has, who has no certificate and knows no secret."""
+    """A customer's TLS connection, with no client certificate or cluster secret."""
 
     def __init__(self, authority: Path, address: str, seconds: float) -> None:
         super().__init__(address, seconds)
@@ -101,7 +101,7 @@ class HostsTests(SynchronousTestCase):
         certificates.make(self.made, "shop", [*names, "console"], 1)
 
     def host(self, cable: Cable, number: int, name: str) -> Host:
-        """Make a host, with the certificates that the manual has one given."""
+        """Create a host with the certificates that the docs prescribe for it."""
         host = Host(cable, cable.machines[number], self.folder / name)
         for replica in (f"lb{number}", f"s1r{number}", f"it{number}", "console"):
             self.give(host, replica, replica)
@@ -115,7 +115,7 @@ class HostsTests(SynchronousTestCase):
             )
 
     def strangers(self, cable: Cable) -> Iterator[tuple[Host, tuple[str, ...]]]:
-        """Those at the third host's address, each with what it is to run."""
+        """Yield the impostors at the third host's address, each with its options."""
         certified = self.host(cable, 2, "with certificates")
         self.give(certified, "s1r2", "expired")
         self.give(certified, "it2", "it1")
@@ -128,10 +128,12 @@ class HostsTests(SynchronousTestCase):
         yield other, ("--role", "console", "--admin", "none")
 
     def test_a_place_that_others_want(self) -> None:
-        """Whoever is at the third host's address, and knows the secret, gets nowhere
-        with an expired certificate, another replica's or none, or as another cluster;
-        the logs say why. Once the host itself is there people shop, a backup is made,
-        and who reads the cable learns nothing of it."""
+        """Impostors that know the secret are rejected, and the logs give the reason.
+
+        They have an expired certificate, another replica's, none, or another cluster's
+        name. Once the real host starts, the shop works, a backup is made, and a packet
+        capture reveals no user data.
+        """
         with contextlib.ExitStack() as running:
             cable = running.enter_context(connected(4))
             hosts = [self.host(cable, n, f"host {n}") for n in range(2)]
@@ -164,7 +166,8 @@ class HostsTests(SynchronousTestCase):
             log = (host.folder / "log" / "cartnet.log").read_text()
             self.assertEqual(TROUBLE.findall(log), [])
         if heard is not None:
-            # What a stranger says in clear is heard, so all else would be.
+            # An impostor's plaintext hello was captured, which proves that the capture
+            # works.
             self.assertIn(b'"hello":{"cluster":"shop"', heard)
             for word in (USER, PASSWORD):
                 self.assertNotIn(word.encode(), heard)

@@ -86,7 +86,7 @@ def test_chain_given_twice(cluster: Cluster) -> None:
 
 
 def test_failures_are_logged(cluster: Cluster) -> None:
-    """The log says why a handshake failed, but cannot be flooded that way."""
+    """The log explains failed handshakes, and these lines are rate-limited."""
     cluster.start_all()
     trust(cluster.folder / "root.pem", root(cluster.folder / "other", "other"))
     for name, port in (
@@ -109,7 +109,7 @@ def test_failures_are_logged(cluster: Cluster) -> None:
             while connection.recv(1024):
                 pass
     wait_for_log(cluster, "the others are left out")
-    # The limit's minute may have ended once.
+    # The rate limit's one-minute window may have rolled over once.
     logged = cluster.logs().count("failed on the console port")
     assert logged <= 2 * STRANGERS_LINES_PER_MINUTE_MAX
 

@@ -1,4 +1,4 @@
-"""A process imports what its role needs: imports are most of the time of a start."""
+"""A process imports only what its role needs, since imports dominate start-up time."""
 
 from __future__ import annotations
 
@@ -31,15 +31,15 @@ UNASKED = {
     "twisted.mail",
     "twisted.web",
 }
-"""What a replica has no use for, unless its configuration or options say so."""
+"""The modules that a replica must not import unless it is configured to use them."""
 
 
 class ImportTests(SynchronousTestCase):
     def test_a_process_a_replica(self) -> None:
-        """A replica that serves has its own kind's calls, and no other kind's."""
+        """Each replica imports the handlers of its own group kind and no others."""
         watched = UNASKED.union(*OWN.values())
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
-            # The first twistd of an installation reads everybody's plugins.
+            # The first run of twistd imports all plugins to build its cache.
             cluster.start_all()
             cluster.stop()
             cluster.environment["PYTHONPROFILEIMPORTTIME"] = "1"

@@ -1,4 +1,4 @@
-"""Replicas that listen elsewhere than others find them."""
+"""Replicas that listen on a different address from the one they advertise."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ listen = """
 
 class ListenTests(SynchronousTestCase):
     def test_other_ports(self) -> None:
-        """A process serves although nothing leads back to it from its addresses."""
+        """A process serves even if its advertised addresses do not lead back to it."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             inner = free_ports(3)
             pairs = [f"{a}:{b}" for a, b in zip(cluster.ports[:3], inner, strict=True)]
@@ -41,7 +41,7 @@ class ListenTests(SynchronousTestCase):
             cluster.stop()
 
     def test_settings(self) -> None:
-        """It is an address and pairs of ports; off loopback it needs a secret."""
+        """``listen`` is validated, and needs a secret off loopback."""
         self.assertIn("listen = ::1 1:9\n", to_ini(parse(f"{INI}[::1] 1:9", "x")))
         for text in ("", "name", "::1 1", "::1 1:0", "::1 1:2:3", "127.0.0.1:1"):
             wrong = self.assertRaises(ConfigurationError, parse, INI + text, "x")

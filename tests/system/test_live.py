@@ -1,4 +1,4 @@
-"""``cartnet check --live`` against running clusters, well and troubled."""
+"""``cartnet check --live`` against healthy and faulty clusters."""
 
 from __future__ import annotations
 
@@ -20,24 +20,24 @@ from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 
 CHAOS = "chaos = yes\n"
 OWN = re.compile(r"(?m)^check-\w+-[A-D] ")
-"""An item of a live check, as the admin line shows it."""
+"""Matches an item created by the live check in the output of ``stock``."""
 
 
 class LiveCheckTests(SynchronousTestCase):
-    """The tool as a user runs it: what it prints, its status, what it leaves."""
+    """The command's output, exit status and clean-up."""
 
     def folder(self) -> Path:
         return Path(self.mktemp())
 
     def assert_as_before(self, cluster: Cluster) -> None:
-        """No replica is in trouble, and no item was left."""
+        """Check that all replicas are alive and the check's items were removed."""
         for name in cluster.addresses:
             cluster.wait_until_listed(name, "alive")
         self.assertIsNone(OWN.search(cluster.do("stock")))
         self.assertIn("A  77", cluster.do("stock"))
 
     def assert_nothing_open(self, cluster: Cluster) -> None:
-        """Accounts and orders are left, but no line of a cart and no session."""
+        """Check that no cart lines or sessions remain. Accounts and orders may."""
         for group in ("s1", "s2", "it"):
             cluster.wait_until_caught_up(group)
         for path in sorted((cluster.folder / "db").glob("*.db")):
@@ -57,8 +57,9 @@ class LiveCheckTests(SynchronousTestCase):
             return list(connection.execute(f"SELECT * FROM {table}"))
 
     def test_clean(self) -> None:
-        """A cluster that keeps its promises is clean; both files are written, and what
-        others have in the shop is as it was."""
+        """A healthy cluster passes, both files are written, and other data is
+        untouched.
+        """
         with running(self.folder(), {"lb": 3, "s1": 3, "s2": 1, "it": 3}) as cluster:
             self.start(cluster)
             cluster.do("stock A 77")
@@ -90,7 +91,7 @@ class LiveCheckTests(SynchronousTestCase):
             cluster.stop()
 
     def test_chaos(self) -> None:
-        """Faults are injected, all of them end, and the verdict is clean."""
+        """The check injects faults, heals them all and reports a clean result."""
         with running(self.folder(), extra=CHAOS) as cluster:
             self.start(cluster)
             cluster.do("stock A 77")
@@ -101,8 +102,7 @@ class LiveCheckTests(SynchronousTestCase):
             cluster.stop()
 
     def test_interrupted(self) -> None:
-        """Ctrl-C ends faults, takes the items back and tells what was seen so far, and
-        so does the end of its terminal."""
+        """After SIGINT or SIGHUP, the check cleans up and reports its result."""
         with running(self.folder(), extra=CHAOS) as cluster:
             self.start(cluster)
             cluster.do("stock A 77")
@@ -128,7 +128,7 @@ class LiveCheckTests(SynchronousTestCase):
             cluster.stop()
 
     def test_outage(self) -> None:
-        """A cluster that crashes as a whole, and comes back, is no violation."""
+        """A crash and restart of the whole cluster is not a violation."""
         with running(self.folder(), {"lb": 3, "s1": 3, "it": 3}) as cluster:
             self.start(cluster)
             cluster.do("stock A 77")
@@ -149,7 +149,7 @@ class LiveCheckTests(SynchronousTestCase):
             cluster.stop()
 
     def test_cannot(self) -> None:
-        """What keeps it from checking is one clear line, and status 2."""
+        """If the check cannot run, it prints one line and exits with status 2."""
         with running(self.folder(), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             self.assert_line(
                 cluster.tool("check", "--live"), "--password-file tells another file"
@@ -184,7 +184,7 @@ class LiveCheckTests(SynchronousTestCase):
             cluster.stop()
 
     def start(self, cluster: Cluster) -> None:
-        """Start all, and wait for what an operator needs."""
+        """Start the cluster and wait for the operator's password file."""
         cluster.start_all()
         cluster.operator_password()
 

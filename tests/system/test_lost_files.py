@@ -1,4 +1,4 @@
-"""Files of replicas that are lost, replaced by old copies, or altered (S1, S4)."""
+"""Replica files that are lost, replaced by old copies or altered (S1, S4)."""
 
 from __future__ import annotations
 
@@ -20,21 +20,21 @@ from tests.system.waiting import eventually
 from tests.test_readme import TOP
 
 PATIENT = "[timing]\nlog_kept = 20\nelection_timeout = 2\n"
-"""A short log, so that snapshots are needed; and no election for a busy machine's
-sake."""
+"""A short log forces snapshots, and a long timeout avoids elections on a busy machine.
+"""
 INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 INVENTORY_OF_TWO = {"lb": 1, "s1": 1, "it": 2}
 
 
 def files(cluster: Cluster, name: str) -> list[Path]:
-    """A replica's database and what SQLite keeps beside it."""
+    """Return a replica's database file and its SQLite side files."""
     db = cluster.folder / "db"
     found = (db / f"{name}.db{suffix}" for suffix in ("", "-wal", "-shm"))
     return [path for path in found if path.exists()]
 
 
 def knows_all(file: Path) -> bool:
-    """Whether a file says of all its entries that they were committed."""
+    """Return whether a database records all its log entries as committed."""
     with closing(sqlite3.connect(file)) as database:
         (knows,) = database.execute(
             "SELECT commit_index = (SELECT MAX(idx) FROM log) FROM hard_state"
@@ -43,10 +43,12 @@ def knows_all(file: Path) -> bool:
 
 
 class LostFileTests(SynchronousTestCase):
-    """The inventory's replica it2 begins anew, and is taken back by the others."""
+    """The inventory replica it2 starts with a new file and is admitted again."""
 
     def _troubled(self, spoil: Callable[[Cluster], None], logged: str) -> Cluster:
-        """Run a cluster; while it2 is dead, change the stock and spoil its file."""
+        """Run a cluster, corrupt it2's file while it is down, and check that it
+        rejoins.
+        """
         with running(Path(self.mktemp()), INVENTORY_OF_THREE, extra=PATIENT) as cluster:
             cluster.start_all()
             cluster.wait_until_leads("it0")
@@ -83,8 +85,7 @@ class LostFileTests(SynchronousTestCase):
         return (cluster.folder / "db" / "it2.db.set-aside-1").exists()
 
     def test_lost(self) -> None:
-        """A replica without its file gets a snapshot, since the log does not reach
-        back, is admitted, and makes a majority with one other."""
+        """A replica without a file gets a snapshot and becomes a voter again."""
 
         def lose(cluster: Cluster) -> None:
             for path in files(cluster, "it2"):
@@ -94,7 +95,7 @@ class LostFileTests(SynchronousTestCase):
         self.assertFalse(self._aside(cluster))
 
     def test_old_copy(self) -> None:
-        """The others have met a later start than an old copy's; it is set aside."""
+        """An old copy is quarantined, since peers saw a later incarnation."""
 
         def restore(cluster: Cluster) -> None:
             old = Path(self.mktemp())
@@ -114,7 +115,7 @@ class LostFileTests(SynchronousTestCase):
         self.assertTrue(self._aside(cluster))
 
     def test_altered(self) -> None:
-        """Tables that another program has altered are found at the next start."""
+        """Tables altered by another program are detected at the next start."""
 
         def alter(cluster: Cluster) -> None:
             self._alter(cluster, "UPDATE items SET stock = 7")
@@ -123,7 +124,7 @@ class LostFileTests(SynchronousTestCase):
         self.assertTrue(self._aside(cluster))
 
     def test_altered_with_its_digest(self) -> None:
-        """Where the digest fits the altered tables, the other replicas' differ."""
+        """Altered tables with a matching digest are detected by the peers."""
 
         def alter(cluster: Cluster) -> None:
             self._alter(cluster, "UPDATE items SET name = 'other'", "DROP TABLE digest")
@@ -139,10 +140,10 @@ class LostFileTests(SynchronousTestCase):
 
 
 class RepairTests(SynchronousTestCase):
-    """A group that has stopped says so, and is repaired as documented."""
+    """A stopped group reports why, and the documented repair works."""
 
     def test_most_are_altered(self) -> None:
-        """The documented script makes a new file count beside the one that is sound."""
+        """The documented script admits a new file next to the only intact one."""
         with self._running(INVENTORY_OF_THREE) as cluster:
             self._alter(cluster, "it1", "UPDATE items SET stock = 7")
             self._alter(cluster, "it2", "UPDATE items SET stock = 7")
@@ -153,8 +154,7 @@ class RepairTests(SynchronousTestCase):
             self._repair(cluster, "it0", "it1")
 
     def test_group_of_two(self) -> None:
-        """It cannot admit a lost file by itself: each says so, and the same script
-        helps."""
+        """A group of two cannot admit a new file, but the script repairs it."""
         with self._running(INVENTORY_OF_TWO) as cluster:
             cluster.do("kill it1")
             self._lose(cluster, "it1")
@@ -164,8 +164,9 @@ class RepairTests(SynchronousTestCase):
             self._repair(cluster, "it0", "it1")
 
     def test_different_tables(self) -> None:
-        """Where all differ an operator chooses; the others' files are moved away, made
-        anew, and brought up to date."""
+        """If all replicas differ, the operator keeps one file and the others are
+        rebuilt.
+        """
         with self._running(INVENTORY_OF_THREE) as cluster:
             for name in ("it1", "it2"):
                 own = f"UPDATE items SET name = '{name}'"
@@ -188,8 +189,11 @@ class RepairTests(SynchronousTestCase):
             self._repair(cluster, "it0", "it1")
 
     def test_live_copies(self) -> None:
-        """Copies of a running group go on from what a majority holds, and set a newer
-        one aside; an operator may go on from that one instead."""
+        """Copies of a running group resume from the majority's state.
+
+        A newer copy is quarantined, but the operator can choose to resume from it
+        instead.
+        """
         with self._running(INVENTORY_OF_THREE) as cluster:
             db, copies = cluster.folder / "db", cluster.folder / "copies"
             copies.mkdir()
@@ -226,7 +230,7 @@ class RepairTests(SynchronousTestCase):
             self._repair(cluster, "it2", "it0")
 
     def _restore(self, cluster: Cluster, *names: str) -> None:
-        """Put the inventory's copies in place of all its files."""
+        """Delete the inventory's files and restore the named replicas' copies."""
         for name in ("it0", "it1", "it2"):
             self._lose(cluster, name)
         for name in names:
@@ -234,7 +238,7 @@ class RepairTests(SynchronousTestCase):
 
     @contextmanager
     def _running(self, groups: dict[str, int]) -> Iterator[Cluster]:
-        """A cluster whose inventory has got something to lose."""
+        """Provide a running cluster whose inventory has a known write."""
         with running(Path(self.mktemp()), groups) as cluster:
             cluster.start_all()
             cluster.wait_until_leads("it0")
@@ -254,7 +258,7 @@ class RepairTests(SynchronousTestCase):
             path.unlink()
 
     def _wait_until_stopped(self, cluster: Cluster, name: str, why: str) -> None:
-        """Until its log and its status say why, and what to read."""
+        """Wait until the log and status give the reason and point to the docs."""
         log = cluster.folder / "logs" / f"{name}.log"
 
         def says_so() -> bool:
@@ -269,7 +273,7 @@ class RepairTests(SynchronousTestCase):
         self.assertRegex(cluster.do(f"status {name}"), f"stopped: .*{why}")
 
     def _repair(self, cluster: Cluster, *names: str) -> None:
-        """Do what the manual says with these replicas' files."""
+        """Run the repair script from docs/repair.md on these replicas' files."""
         cluster.stop()
         db = cluster.folder / "db"
         manual = (TOP / "docs" / "repair.md").read_text("utf-8")

@@ -37,7 +37,7 @@ def smtp() -> Iterator[SmtpServer]:
 
 @pytest.fixture(params=["replicas", "postgresql"])
 def engine(request: pytest.FixtureRequest, tmp_path: Path) -> str:
-    """The address of an empty database, or nothing for replicas."""
+    """The URL of an empty PostgreSQL database, or the empty string for replicas."""
     if request.param == "replicas":
         return ""
     server: Server = request.getfixturevalue("server")
@@ -51,7 +51,7 @@ def mail_section(port: int) -> str:
 
 
 def place_orders(cluster: Cluster, *addresses: str) -> list[str]:
-    """Place an order for each address as soon as the shop answers; return their ids."""
+    """Place an order for each e-mail address and return the order ids."""
     orders = []
     with Customer("buyer", cluster.balancers) as customer:
         customer.enter()
@@ -147,7 +147,7 @@ def test_restore_and_copy(tmp_path: Path, server: Server, smtp: SmtpServer) -> N
 
 
 class Webhook(ThreadingHTTPServer):
-    """Answers with ``status``, and keeps each request's Authorization header."""
+    """A webhook that responds with ``status`` and records Authorization headers."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Request)
@@ -178,8 +178,7 @@ def webhook() -> Iterator[Webhook]:
 
 
 def test_webhook(tmp_path: Path, engine: str, webhook: Webhook) -> None:
-    """A new shop's first order reaches a webhook with a password in its URL. After 410
-    the webhook is paused and keeps its events."""
+    """A webhook URL may hold a password, and a 410 pauses its delivery."""
     url = f"http://books:hunter2@127.0.0.1:{webhook.server_port}/"
     extra = f"[webhook:books]\nurl = {url}\nsecret = {SECRET}\n"
     groups = {"lb": 1} if engine else SMALL

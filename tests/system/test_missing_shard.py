@@ -39,7 +39,7 @@ def order_on_s2(cluster: Cluster, *, guest: bool) -> Customer:
 
 @contextmanager
 def without_s2(cluster: Cluster, *, files: bool) -> Iterator[None]:
-    """Restart without the section, and at the end with it again.
+    """Run the cluster without the section, then restart it with the section.
 
     :param files: whether the shard's files are on this host.
     """
@@ -72,7 +72,7 @@ def without_s2(cluster: Cluster, *, files: bool) -> Iterator[None]:
 def test_missing_shard(
     tmp_path: Path, guest: bool, files: bool, release: str | None
 ) -> None:
-    """Nothing is lost or misreported meanwhile.
+    """While the shard is missing, no data is lost and no response is misleading.
 
     :param files: whether the shard's files are on this host.
     :param release: the earlier release that stored the shop, if any.

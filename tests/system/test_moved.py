@@ -1,4 +1,4 @@
-"""Replicas whose addresses have changed: a new machine, a container's next start."""
+"""Replicas whose addresses change, as with a new machine or container."""
 
 from __future__ import annotations
 
@@ -15,8 +15,9 @@ GROUPS = {"lb": 1, "s1": 3, "it": 1}
 
 class MovedTests(SynchronousTestCase):
     def test_host_by_host(self) -> None:
-        """The corrected configuration comes to one host after the other, while the
-        shard serves; the replica that moved is one of it again."""
+        """A moved replica rejoins while the new configuration is rolled out host by
+        host.
+        """
         with running(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_each()
             with Customer("ada", cluster.balancers) as ada:
@@ -41,8 +42,7 @@ class MovedTests(SynchronousTestCase):
             cluster.stop()
 
     def test_before_an_upgrade(self) -> None:
-        """A machine is lost for good while its shard waits for it to speak the next
-        version: the replica begins anew on another one, and the shard goes on."""
+        """A replica lost during an upgrade can be replaced at a new address."""
         with running(Path(self.mktemp()), GROUPS) as cluster:
             cluster.environment = {"PYTHONPATH": str(source())}
             cluster.start_each()
@@ -68,7 +68,9 @@ class MovedTests(SynchronousTestCase):
             cluster.stop()
 
     def test_other_names(self) -> None:
-        """A name that only the configuration has is needed for no majority."""
+        """A replica that is only in the configuration does not count towards a
+        majority.
+        """
         with running(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_all()
             cluster.stop()

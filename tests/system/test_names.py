@@ -1,4 +1,4 @@
-"""Hosts with names, whatever those who know the names do."""
+"""Clusters that use host names, with slow or failing DNS."""
 
 from __future__ import annotations
 
@@ -17,16 +17,17 @@ from tests.system.waiting import eventually
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
 HOSTS = ("here.test", "here.test", "here.test", "away.test", "here.test")
 STOP_SECONDS_MAX = 10.0
-"""A stop takes less than five, on a machine that is not busy."""
+"""A shutdown takes under five seconds on an idle machine."""
 
 
 class NamesTests(SynchronousTestCase):
-    """A cluster on two hosts that are known by their names."""
+    """A cluster on two hosts that are configured by name."""
 
     def test_names(self) -> None:
-        """A host's name may be known later than its process begins, and may stand for
-        IPv6 addresses alone. Once one host is gone, and the name server says nothing
-        more, others are served, logged in and restarted, and a stop is a stop."""
+        """Names may resolve late or only to IPv6, and hanging lookups block nothing.
+
+        With one host gone and DNS hanging, logins, restarts and shutdown still work.
+        """
         folder = Path(self.mktemp())
         with running(folder, GROUPS, hosts=HOSTS, secret="a secret") as cluster:
             self.know(cluster, {"here.test": [], "away.test": []})
@@ -54,12 +55,12 @@ class NamesTests(SynchronousTestCase):
             cluster.wait_for_end()
 
     def know(self, cluster: Cluster, names: dict[str, list[str]]) -> None:
-        """Have the name server know these addresses, and be silent of other names."""
+        """Set the names that resolve. Lookups of all other names hang."""
         path = cluster.folder / "names.json"
         path.with_suffix(".new").write_text(json.dumps(names))
         path.with_suffix(".new").rename(path)
 
     def start(self, cluster: Cluster, host: str, *options: str) -> None:
-        """Start the replicas of a host, with a name server of ours."""
+        """Start a host's replicas with the fake resolver."""
         wrapper = [sys.executable, resolver.__file__, "names.json"]
         cluster.start(host, "--host", f"{host}.test", *options, wrapper=wrapper)

@@ -85,7 +85,7 @@ def test_https(cluster: Cluster, urls: tuple[str, str]) -> None:
 
 
 def test_client_address(cluster: Cluster, urls: tuple[str, str]) -> None:
-    """The audit log has the client's address, not the proxy's or a claimed one."""
+    """The audit log has the client's address, not the proxy's or a forged one."""
     log_in(cluster, urls[1])
     answer = curl(
         cluster.folder,
@@ -101,7 +101,7 @@ def test_client_address(cluster: Cluster, urls: tuple[str, str]) -> None:
 
 
 def test_uploads(cluster: Cluster, urls: tuple[str, str]) -> None:
-    """The largest files that cartnet takes get through nginx."""
+    """nginx lets through the largest uploads that cartnet accepts."""
     log_in(cluster, urls[1])
     picture = b"\x89PNG\r\n\x1a\n".ljust(UPLOADED_PICTURE_BYTES_MAX, b"x")
     rows = IMPORT_FILE_BYTES_MAX // 8_192

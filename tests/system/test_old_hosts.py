@@ -1,4 +1,4 @@
-"""Hosts of a former cluster start again after the shop was restored without them."""
+"""Hosts of the old cluster return after the shop was restored without them."""
 
 from __future__ import annotations
 
@@ -27,7 +27,8 @@ HOUR = 3600
 class Hosts:
     """Hosts on loopback, each with one process that runs a replica of every group.
 
-    :ivar line: the hosts in the order of each group's ``replicas``; ``-`` is vacant.
+    :ivar line: one letter per host, in the order of ``replicas``. ``-`` is an empty
+        slot.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -65,7 +66,7 @@ class Hosts:
         return self._addresses[host, group]
 
     def start(self, hosts: str) -> None:
-        """Give hosts the present configuration, and start them."""
+        """Copy the current configuration to hosts and start them."""
         folder = self.cluster.folder
         for host in hosts:
             shutil.copy(folder / "cartnet.ini", folder / f"{host}.ini")
@@ -85,7 +86,7 @@ class Hosts:
             )
 
     def add(self, host: str) -> None:
-        """Add a host to all groups, at the admin line of host b."""
+        """Add a host to all groups through host b's admin port."""
         for group in GROUPS:
             self._insist(f"add-replica {group} {self.address(host, group)}", "added")
         self.configure(self.line + host)
@@ -94,7 +95,7 @@ class Hosts:
             self.cluster.wait_until_listed(name, r"alive +(follower|leader)")
 
     def replace_a_by_d(self) -> None:
-        """Follow the recipe of docs/members.md, at the admin line of host b."""
+        """Replace host a with host d as docs/members.md describes, through host b."""
         self.add("d")
         for name in self.replicas("a"):
             self._insist(f"remove-replica {name}", "removed")
@@ -110,10 +111,10 @@ class Hosts:
         return done.stdout
 
     def restore(self, line: str, *, only: str = "", clock: int = 0) -> None:
-        """Restore the backup for the hosts of ``line``, and hand their files out.
+        """Restore the backup for the hosts in ``line`` and distribute the files.
 
-        :param only: the hosts that get their files, if not all.
-        :param clock: by how many seconds the restoring host's clock is ahead.
+        :param only: the hosts that get their files. The default is all of them.
+        :param clock: the seconds by which the restoring host's clock is ahead.
         """
         self.configure(line)
         folder = self.cluster.folder
@@ -123,7 +124,7 @@ class Hosts:
         self.hand_out(only or self.members)
 
     def hand_out(self, hosts: str) -> None:
-        """Replace the data folders of hosts by their restored files."""
+        """Replace the hosts' data folders with their restored files."""
         for host in hosts:
             shutil.rmtree(self.data(host), ignore_errors=True)
             self.data(host).mkdir()
@@ -132,7 +133,7 @@ class Hosts:
                 file.rename(self.data(host) / file.name)
 
     def set_aside(self, host: str) -> int:
-        """Count the files that a host has set aside."""
+        """Count a host's quarantined files."""
         return len(list(self.data(host).glob("*.db.set-aside-1")))
 
 
@@ -153,7 +154,7 @@ def buy(customer: Customer) -> str:
 
 
 def sell(hosts: Hosts, user: str) -> dict[str, str]:
-    """Start all hosts, and let a new customer buy; return the order by its user."""
+    """Start all hosts and place an order; return ``{user: order id}``."""
     hosts.start("".join(set(hosts.members) - set(hosts.cluster.processes)))
     hosts.cluster.wait_until_serving()
     with Customer(user, hosts.cluster.balancers) as customer:
@@ -162,7 +163,7 @@ def sell(hosts: Hosts, user: str) -> dict[str, str]:
 
 
 def check_orders(hosts: Hosts, orders: dict[str, str]) -> None:
-    """Check that the restored shop has its files and these orders, and still sells."""
+    """Check that the restored shop kept its orders and accepts new ones."""
     assert not any(map(hosts.set_aside, hosts.members))
     for user, order in orders.items():
         with Customer(user, hosts.cluster.balancers) as customer:
@@ -180,7 +181,7 @@ def wait_until_fenced(hosts: Hosts, old: str) -> None:
 
 
 def wait_until_refused(hosts: Hosts, host: str, reason: str) -> None:
-    """Wait until each replica of a host has logged that it turned somebody away."""
+    """Wait until each replica of a host has logged a rejected peer."""
     logs = [hosts.data(host) / f"{name}.log" for name in hosts.replicas(host)]
     eventually(lambda: all(reason in log.read_text() for log in logs), reason)
 
@@ -215,7 +216,7 @@ def test_after_a_recovery(hosts: Hosts, line: str) -> None:
 
 @pytest.mark.standard
 def test_hosts_of_the_latest_release(hosts: Hosts) -> None:
-    """They cannot join the restored groups, but they are fenced all the same."""
+    """Hosts running the latest release cannot join, but are still fenced."""
     released = {"PYTHONPATH": str(source(LATEST))}
     hosts.cluster.environment = released
     orders = sell(hosts, "ada")
@@ -233,7 +234,7 @@ def test_hosts_of_the_latest_release(hosts: Hosts) -> None:
 
 
 def test_hosts_of_the_first_release(hosts: Hosts) -> None:
-    """They know no epochs, so they are turned away."""
+    """Hosts running the first release have no epochs, so they are rejected."""
     released = {"PYTHONPATH": str(source(FIRST))}
     hosts.cluster.environment = released
     orders = sell(hosts, "ada")
@@ -253,8 +254,7 @@ def test_hosts_of_the_first_release(hosts: Hosts) -> None:
 
 
 def test_old_majority_at_the_addresses_of_members(hosts: Hosts) -> None:
-    """Two hosts did not get their restored files, and serve the former shop until the
-    third one starts."""
+    """Two hosts that missed the restore serve old data until the third one starts."""
     orders = sell(hosts, "ada")
     hosts.tool("backup", "--with-credentials", BACKUP)
     hosts.cluster.kill("a")
@@ -272,7 +272,7 @@ def test_old_majority_at_the_addresses_of_members(hosts: Hosts) -> None:
 
 
 def test_growing_again(hosts: Hosts) -> None:
-    """The restored shop takes a new host while the old ones are back."""
+    """A host can be added to the restored shop while the old hosts are back."""
     orders = sell(hosts, "ada")
     hosts.tool("backup", "--with-credentials", BACKUP)
     hosts.cluster.kill(*"abc")
@@ -288,7 +288,7 @@ def test_growing_again(hosts: Hosts) -> None:
 
 @pytest.mark.parametrize("first", [-HOUR, HOUR], ids=["right clocks", "wrong clock"])
 def test_same_backup_twice(hosts: Hosts, first: int) -> None:
-    """The second restore survives the hosts of the first, even with an earlier date."""
+    """A second restore survives the hosts of the first, even with an earlier date."""
     orders = sell(hosts, "ada")
     hosts.tool("backup", "--with-credentials", BACKUP)
     hosts.cluster.kill(*"abc")
@@ -308,9 +308,9 @@ def test_same_backup_twice(hosts: Hosts, first: int) -> None:
 
 
 def test_restore_beside_a_running_shop(hosts: Hosts) -> None:
-    """One host loses its disk, and its operator reaches for the backup.
+    """Restoring one host of a running shop is refused or warned about.
 
-    The command refuses or warns. If they go on, docs/members.md brings the shop back.
+    If the operator goes ahead anyway, the steps in docs/members.md bring the shop back.
     """
     orders = sell(hosts, "ada")
     hosts.tool("backup", "--with-credentials", BACKUP)

@@ -1,4 +1,4 @@
-"""The original's command line, ``localhost`` and groups of another size."""
+"""The ``--port`` and ``--peers`` flags, ``localhost``, and groups of other sizes."""
 
 from __future__ import annotations
 
@@ -11,11 +11,13 @@ from tests.system.customers import Customer
 
 
 class OriginalStyleTests(SynchronousTestCase):
-    """``--port`` and ``--peers``, a process a replica."""
+    """Clusters whose layout differs from the default."""
 
     def test_three_replicas_by_port_and_peers(self) -> None:
-        """Three processes that are told a port, their peers and a file are one shard of
-        a shop whose other groups come from the configuration."""
+        """Three processes started with ``--port`` and ``--peers`` form one shard.
+
+        The other groups come from the configuration file.
+        """
         groups = {"lb": 1, "s1": 3, "it": 1}
         with running(Path(self.mktemp()), groups, host="localhost") as cluster:
             cluster.start("rest", "--role", "balancer", "--role", "inventory")
@@ -32,7 +34,7 @@ class OriginalStyleTests(SynchronousTestCase):
                 ada.enter()
                 ada.call("add_to_cart", {"item": "C", "quantity": 2})
                 leader = cluster.wait_for_leader("s1")
-                # Its process runs nothing else, and has no admin port: it ends.
+                # The process exits, because it has no other replica and no admin port.
                 self.assertEqual(cluster.do(f"kill {leader}"), f"killed {leader}\n")
                 self.assertEqual(cluster.processes.pop(leader).wait(), 0)
                 self.assertEqual(ada.call("checkout")["total"], 2 * 999)
@@ -55,7 +57,7 @@ class OriginalStyleTests(SynchronousTestCase):
         ]
 
     def test_five_replicas(self) -> None:
-        """A group of five serves while any two of them are dead."""
+        """A group of five keeps serving while two members are dead."""
         groups = {"lb": 1, "s1": 5, "it": 1}
         with running(Path(self.mktemp()), groups) as cluster:
             cluster.start_all()
@@ -75,7 +77,7 @@ class OriginalStyleTests(SynchronousTestCase):
             cluster.stop()
 
     def test_one_replica(self) -> None:
-        """A group of one serves, and has everything after a crash."""
+        """A group of one serves, and keeps its data after a crash."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             cluster.start_all()
             with Customer("ada", cluster.balancers) as ada:

@@ -67,8 +67,10 @@ postlog unix-dgram n - n - 1 postlogd
 
 
 class Postfix:
-    """An instance that offers STARTTLS with a self-signed certificate, as Debian's
-    default one does. It knows every mailbox except ``unknown@``."""
+    """A Postfix instance that accepts every mailbox except ``unknown@``.
+
+    Like Debian's default, it offers STARTTLS with a self-signed certificate.
+    """
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder

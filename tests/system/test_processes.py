@@ -1,4 +1,4 @@
-"""``--processes``: every replica an operating-system process, supervised by one."""
+"""``--processes``: one supervisor with a child process per replica."""
 
 from __future__ import annotations
 
@@ -16,11 +16,10 @@ FEW = {"lb": 1, "s1": 3, "it": 1}
 
 
 class ProcessesTests(SynchronousTestCase):
-    """Children live and die by the admin line and by their supervisor."""
+    """The supervisor controls its children's lifetimes."""
 
     def test_children(self) -> None:
-        """A kill ends the child, a start makes another one, whoever killed it; a clean
-        stop ends all, and so does the supervisor's own SIGKILL."""
+        """Admin commands kill and start children, and all exit with the supervisor."""
         with running(Path(self.mktemp()), FEW) as cluster:
             cluster.start_all("--processes")
             first = self._pids(cluster)

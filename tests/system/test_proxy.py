@@ -1,4 +1,4 @@
-"""The storm's proxy does to messages what it is told to, and nothing else."""
+"""The storm's proxy injects exactly the requested faults."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ HELD = Weather(held=True)
 ASKING: Direction = (CLIENTS, "lb0")
 ANSWERING: Direction = ("lb0", CLIENTS)
 MOMENT_SECONDS = 0.2
-"""What has not come by then was held."""
+"""A message that has not arrived after this long counts as held."""
 
 
 class Echo(threading.Thread):
-    """Takes one connection after the other and sends its lines back.
+    """An echo server that serves one connection at a time.
 
-    :ivar heard: them.
+    :ivar received: all lines received.
     """
 
     def __init__(self, port: int) -> None:
@@ -80,7 +80,7 @@ class ProxyTests(SynchronousTestCase):
         self.line.sendall(line)
 
     def hear(self, size: int = 9) -> bytes:
-        """What comes back, up to so many bytes, until the end."""
+        """Read ``size`` bytes, or fewer if the connection closes."""
         heard = b""
         while len(heard) < size and (more := self.line.recv(size - len(heard))):
             heard += more
@@ -93,13 +93,15 @@ class ProxyTests(SynchronousTestCase):
         self.line.settimeout(CONDITION_SECONDS_MAX)
 
     def test_passes(self) -> None:
-        """Without faults messages pass both ways, however they are cut into pieces."""
+        """Without faults, messages pass both ways even if they arrive in fragments."""
         self.ask(b'{"id"')
         self.ask(b":1}\n")
         self.assertEqual(self.hear(), b'{"id":1}\n')
 
     def test_one_way(self) -> None:
-        """What is held one way passes the other; it comes when all is healed."""
+        """Holding one direction leaves the other open, and healing delivers the
+        messages.
+        """
         self.ask()
         self.hear()
         for direction, times in ((ASKING, 1), (ANSWERING, 3)):
@@ -111,8 +113,7 @@ class ProxyTests(SynchronousTestCase):
             self.assertEqual(self.hear(), b'{"id":1}\n')
 
     def test_reset(self) -> None:
-        """Where healing resets, what was held never comes, and a new connection is as
-        good as ever."""
+        """A reset drops the held messages, and a new connection works."""
         self.proxy.begin([ASKING], HELD)
         self.ask()
         self.nothing_comes()
@@ -125,7 +126,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertEqual(self.echo.heard, [b'{"id":2}\n'])
 
     def test_lost(self) -> None:
-        """With a message that is lost its connection ends; half of it may arrive."""
+        """A lost message closes its connection, and half of it may arrive."""
         self.proxy.begin([ASKING], Weather(lost=1.0))
         for _ in range(10):
             self.ask()
@@ -137,7 +138,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertEqual(self.proxy.counts["connections lost with a message"], 10)
 
     def said(self, count: int) -> list[bytes]:
-        """Messages as members of a group send them, already sent."""
+        """Send ``count`` lines that look like Raft messages, and return them."""
         lines = [b'{"type":"heartbeat","n":%03d}\n' % n for n in range(count)]
         self.ask(b"".join(lines))
         return lines
@@ -147,8 +148,7 @@ class ProxyTests(SynchronousTestCase):
         return heard.splitlines(keepends=True)
 
     def test_doubled(self) -> None:
-        """What comes twice is a message of a member, and whole; all else comes once,
-        and before what was sent after it."""
+        """Only whole Raft messages are duplicated, and first copies stay in order."""
         self.proxy.begin([ASKING], Weather(doubled=1.0))
         self.ask(b'{"id":0}\n')
         lines = self.said(20)
@@ -159,7 +159,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertEqual(self.proxy.counts["messages doubled"], 20)
 
     def test_overtaken(self) -> None:
-        """What is overtaken comes later, and once; never before what is no message."""
+        """Reordered Raft messages arrive once, and never before earlier other lines."""
         self.proxy.begin([ASKING], Weather(overtaken=1.0, delay_seconds_max=0.1))
         self.ask(b'{"id":0}\n')
         lines = self.said(20)
@@ -171,7 +171,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertEqual(self.hear(), b'{"id":1}\n')
 
     def test_replayed(self) -> None:
-        """What was said once comes again, late; not after its connection's end."""
+        """Old messages are replayed late, but not after the connection closes."""
         lines = self.said(20)
         self.assertEqual(self.answers(lines, 20), lines)
         self.proxy.begin([ASKING], Weather(replayed=1.0))
@@ -185,8 +185,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertLess(len(self.echo.heard), 62)
 
     def test_suffered(self) -> None:
-        """Whoever goes on after a damaged message is known, since it was delivered,
-        and until somebody ends the connection."""
+        """A connection that stays open after a damaged message is reported."""
         self.patch(proxy, "SOON_SECONDS", 0.0)
         self.proxy.begin([ASKING], HELD)
         self.proxy.begin([ASKING], Weather(damaged=1.0))
@@ -198,15 +197,14 @@ class ProxyTests(SynchronousTestCase):
         (going_on,) = self.proxy.suffered()
         self.assertEqual(going_on.receiver, "lb0")
         self.line.close()
-        # Of one that goes on, it is said until when it is known to.
+        # ``until`` keeps advancing while the connection is open.
         suffered = self.proxy.suffered
         eventually(lambda: suffered() == suffered(), "the connection has ended")
         (ended,) = suffered()
         self.assertEqual(ended.since, going_on.since)
 
     def test_damaged(self) -> None:
-        """What is damaged is no message: it lacks its end, is no text, or too long. Its
-        connection is remembered until it ends."""
+        """A damaged message is truncated, invalid UTF-8 or too long."""
         self.proxy.begin([ASKING], Weather(damaged=1.0))
         for times in range(1, 13):
             self.ask()
@@ -224,7 +222,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertEqual(self.proxy.suffered(), [])
 
     def test_supervisor(self) -> None:
-        """A connection of the admin line is spared all of it."""
+        """Supervisor connections get no faults."""
         self.proxy.begin([ASKING, ANSWERING], Weather(held=True, lost=1.0))
         hello = b'{"hello":{"purpose":"supervisor"}}\n'
         self.ask(hello)

@@ -1,4 +1,4 @@
-"""Many clients that want the same thing at the same time."""
+"""Many clients compete for the same thing at the same time."""
 
 from __future__ import annotations
 
@@ -20,8 +20,9 @@ class RaceTests(SynchronousTestCase):
     """Exactly one wins (S5, S7, S9)."""
 
     def test_last_item(self) -> None:
-        """Of fifty clients that check out the last item at once one gets it, and the
-        others keep their carts as they were."""
+        """One of fifty concurrent checkouts gets the last unit; other carts are
+        unchanged.
+        """
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.operator() as operator:
@@ -31,7 +32,7 @@ class RaceTests(SynchronousTestCase):
             ready = threading.Barrier(CLIENTS)
 
             def race(n: int) -> tuple[dict[str, Any] | Refused, bool]:
-                """Give the outcome, and whether the cart is as it was before."""
+                """Return the checkout's outcome and whether the cart is unchanged."""
                 turned = balancers[n % 3 :] + balancers[: n % 3]
                 with Customer(f"racer{n}", turned) as racer:
                     racer.enter()
@@ -66,7 +67,7 @@ class RaceTests(SynchronousTestCase):
             cluster.stop()
 
     def test_one_username(self) -> None:
-        """Of several clients that want one username at once exactly one gets it."""
+        """Exactly one of several concurrent registrations of a username succeeds."""
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             balancers = cluster.balancers

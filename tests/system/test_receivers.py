@@ -1,4 +1,4 @@
-"""Webhooks that refuse, hang and are away, while the cluster's processes are killed."""
+"""Webhooks that fail, hang or go down while the cluster's processes are killed."""
 
 from __future__ import annotations
 
@@ -20,9 +20,10 @@ HANGS: Final = 0
 
 
 class Receiver(ThreadingHTTPServer):
-    """Answers as it is told, and keeps what it has taken.
+    """A webhook with scripted responses, which records the events it accepts.
 
-    :ivar answers: the next answers' statuses, ``HANGS`` for none; then all are taken.
+    :ivar statuses: the statuses of the next responses, or ``HANGS`` for no response.
+        When the list is empty, every event is accepted.
     """
 
     daemon_threads = True
@@ -56,15 +57,14 @@ class _Request(BaseHTTPRequestHandler):
 
     @override
     def log_message(self, format: str, *args: Any) -> None:
-        """Nobody reads that."""
+        """Log nothing."""
 
 
 class ReceiverTests(SynchronousTestCase):
-    """Nothing is lost, no order waits, and all comes in order."""
+    """Webhook delivery loses no event, keeps their order and blocks no checkout."""
 
     def test_trouble_at_both_ends(self) -> None:
-        """A webhook that refuses, hangs and is away for a while, and leaders and whole
-        processes that die meanwhile: still it has every event, in the feed's order."""
+        """A failing webhook gets every event in order, despite crashes."""
         [port] = free_ports(1)
         url = f"http://127.0.0.1:{port}/"
         extra = f"[webhook:books]\nurl = {url}\nsecret = {SECRET}\n"
@@ -109,7 +109,7 @@ class ReceiverTests(SynchronousTestCase):
             cluster.stop()
 
     def replace_leader(self, cluster: Cluster) -> None:
-        """Kill the inventory's leader, which sends."""
+        """Kill and restart the inventory's leader, which delivers the events."""
         leader = cluster.wait_for_leader("it")
         cluster.do(f"kill {leader}")
         cluster.wait_for_leader("it", other_than=leader)

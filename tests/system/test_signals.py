@@ -1,4 +1,4 @@
-"""Signals that end no replica: logs and configuration are looked at again."""
+"""Signals that reopen the logs and reload the configuration."""
 
 from __future__ import annotations
 
@@ -24,15 +24,14 @@ fcntl.ioctl(terminal, termios.TIOCSCTTY, 0)
 os.dup2(terminal, 0)
 os.execvp(sys.argv[2], sys.argv[2:])
 """
-"""Becomes the command behind it, in the terminal that is named first."""
+"""A wrapper that runs a command in the terminal named by its first argument."""
 
 
 class SignalTests(SynchronousTestCase):
-    """What logrotate and ``systemctl reload`` send."""
+    """The signals that logrotate and ``systemctl reload`` send."""
 
     def test_one_process(self) -> None:
-        """Replicas live on, renamed logs are begun anew, and what may change does; a
-        wrong configuration is one line in the log, and changes nothing."""
+        """SIGUSR1 reopens the logs, and SIGHUP reloads only a valid configuration."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all()
             log = cluster.folder / "logs" / "cartnet.log"
@@ -64,7 +63,7 @@ class SignalTests(SynchronousTestCase):
         cluster.processes["all"].send_signal(number)
 
     def test_children(self) -> None:
-        """Where each replica has a process of its own, that hears of it, too."""
+        """A supervisor passes the reload on to its children without restarting them."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all("--processes")
             pids = [cluster.pid(name) for name in cluster.addresses]
@@ -79,7 +78,7 @@ class SignalTests(SynchronousTestCase):
             cluster.stop()
 
     def test_closed_terminal(self) -> None:
-        """Whoever closes the terminal that a cluster runs in ends it, in order."""
+        """Closing the controlling terminal shuts the cluster down cleanly."""
         with running(Path(self.mktemp()), ONE_EACH) as cluster:
             ours, theirs = os.openpty()
             wrapper = [sys.executable, "-c", IN_TERMINAL, os.ttyname(theirs)]

@@ -1,4 +1,4 @@
-"""The clean end."""
+"""Graceful shutdown."""
 
 from __future__ import annotations
 
@@ -16,13 +16,12 @@ REQUESTS = 12
 
 
 class StopTests(SynchronousTestCase):
-    """SIGTERM (S1, S10)."""
+    """Shutdown by SIGTERM (S1, S10)."""
 
     def test_requests_in_hand(self) -> None:
-        """Requests in hand at SIGTERM get their answers, what these say is true after
-        the next start, and all ports are closed in between."""
+        """Requests in flight get durable responses, and all ports are then closed."""
         with running(Path(self.mktemp())) as cluster:
-            # However slow the machine is.
+            # A long timeout, so that a slow machine does not fail the requests.
             cluster.configure(extra="[timing]\nrequest_timeout = 60\n")
             cluster.start_all()
             requests = [
@@ -35,13 +34,13 @@ class StopTests(SynchronousTestCase):
                 for n in range(REQUESTS)
             ]
             with Line(cluster.balancers[0]) as line:
-                # At once, so that all are in hand when the first one is answered; each
-                # takes its while, for the password's sake.
+                # Send all at once. Password hashing is slow, so the rest are still in
+                # flight when the first response arrives.
                 line.send(b"".join(json.dumps(r).encode() + b"\n" for r in requests))
                 answers = [line.receive()]
                 cluster.terminate()
                 answers.append(line.receive())
-                # Whoever is in a hurry says it again; that changes nothing.
+                # A second SIGTERM changes nothing.
                 cluster.terminate()
                 answers += [line.receive() for _ in requests[2:]]
                 self.assertRaises(Lost, line.receive)
@@ -60,7 +59,7 @@ class StopTests(SynchronousTestCase):
             cluster.stop()
 
     def test_stop_under_way(self) -> None:
-        """A stop while people shop loses nothing that was acknowledged."""
+        """Stopping while customers shop loses no acknowledged write."""
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.crowd(4) as crowd:

@@ -1,4 +1,4 @@
-"""Storms of a few seconds; what a storm judges by."""
+"""Short storms, and unit tests of the storm's availability rules."""
 
 from __future__ import annotations
 
@@ -29,21 +29,22 @@ SECONDS_OF_EACH = 40
 
 
 class StormTests(SynchronousTestCase):
-    """Troubles of all kinds at once, in every group, under shoppers, new accounts and
-    an operator (S1 to S9, L1, L2)."""
+    """Faults in every group while clients shop and restock (S1 to S9, L1, L2)."""
 
     def test_one_process(self) -> None:
-        """With everything in one process nothing acknowledged is lost or doubled."""
+        """In a single process, no acknowledged write is lost or repeated."""
         self._blow(SECONDS, each=False)
 
     def test_process_each(self) -> None:
-        """With a process a replica, neither: they are killed and hung by signals, cut
-        off one way and both ways, sent damaged messages, their disks are full and
-        their files damaged, deleted and old."""
+        """With a process per replica, no acknowledged write is lost or repeated.
+
+        The faults include signals, partitions, damaged messages, full disks and corrupt
+        files.
+        """
         self._blow(SECONDS_OF_EACH, each=True)
 
     def test_help(self) -> None:
-        """Its help says of every option what it is, and what it is without it."""
+        """The help text describes every option and gives its default."""
         options = parser().format_help().split("options:")[1]
         for option in ("seconds", "shoppers", "shards", "seed", "each", "namespaces"):
             self.assertRegex(options, rf"--{option}\b[^\[]* \w+ [^\[]*\[default: ")
@@ -53,13 +54,13 @@ class StormTests(SynchronousTestCase):
         lines, findings = blow(Path(self.mktemp()), options)
         broken = findings.broken
         if findings.machine is not None and not findings.machine.gave_enough:
-            # One that runs much else may be slow without an outage.
+            # An overloaded machine can be slow without any outage.
             broken = [each for each in broken if not each.startswith(AVAILABILITY)]
         self.assertEqual(broken, [], "\n".join(lines))
 
 
 class OutagesTests(SynchronousTestCase):
-    """The script's knowledge of what it has done."""
+    """The rules that decide which slow or failed calls an outage excuses."""
 
     def setUp(self) -> None:
         self.now = 0.0
@@ -92,7 +93,7 @@ class OutagesTests(SynchronousTestCase):
         return (verdict or Verdict(self.outages)).judge(attempt)
 
     def test_majority(self) -> None:
-        """A majority is away while two of three are in trouble, or the only one is."""
+        """A group has no majority while two of three, or one of one, are faulty."""
         self.at(1).begin("kill", "s1r0")
         self.at(2).begin("pause", "s1r2")
         self.at(3).end("s1r0")
@@ -104,8 +105,9 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(self.outages.without_majority("lb"), [])
 
     def test_returns(self) -> None:
-        """A replica whose trouble is over, and that has its file, counts soon, whether
-        it votes or not; any other counts when it votes."""
+        """A healed replica with its file counts as back soon; any other only once it
+        votes.
+        """
         self.at(1).begin("kill", "s1r0")
         self.at(1).begin("pause", "s1r2")
         self.at(3).heal("s1r0")
@@ -129,8 +131,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(slowly, [Window(0.1, 0.3 + RETURN_SECONDS_MAX)])
 
     def test_away(self) -> None:
-        """Nobody can ask for what needs a majority that is away, nor for an election's
-        time after it is back; then a slow answer or a refusal is a violation."""
+        """A lost majority excuses calls until one election after it has returned."""
         self.at(1).begin("kill", "it0")
         self.at(9).end("it0")
         elected = 9 + ELECTION_SECONDS_MAX
@@ -145,15 +146,14 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("had a leader", never)
 
     def test_others(self) -> None:
-        """One group's outage excuses no call that another decides."""
+        """One group's outage does not excuse calls to another group."""
         self.at(1).begin("kill", "it0")
         self.at(9).end("it0")
         self.assertIn("had a leader", self.judge(2, 5, "unavailable"))
         self.assertIn("3.00 s of that without", self.judge(2, 5))
 
     def test_followers(self) -> None:
-        """Trouble of a replica that does not lead excuses nothing; a leader's excuses
-        an election, but no refusal: a balancer waits for longer."""
+        """A follower's fault excuses nothing, and a leader's only a delay."""
         self.at(1).begin("kill", "s1r0")
         self.assertEqual(self.judge(1, 4), "")
         self.assertIn("without an outage", self.judge(1, 4, "timeout"))
@@ -165,7 +165,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("had a leader", self.judge(20, 20.5, "unavailable"))
 
     def test_unlucky_elections(self) -> None:
-        """What is done in the middle of an election may cost another one."""
+        """A fault during an election extends the outage by another election."""
         self.at(10).begin("pause", "s1r0")
         self.at(11).end("s1r0")
         self.at(12.5).begin("kill", "s1r2").electing = False
@@ -174,8 +174,9 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(window, Window(10, 12.5 + ELECTION_SECONDS_MAX))
 
     def test_balancers(self) -> None:
-        """What was asked of a balancer in trouble says nothing; a connection that is
-        lost without that is a violation."""
+        """Calls to a faulty balancer are ignored; losing a healthy one's is a
+        violation.
+        """
         self.at(5).begin("isolate", "lb0")
         self.at(6).end("lb0")
         self.assertEqual(self.judge(4, 9, LOST), "")
@@ -185,8 +186,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("without an outage", self.judge(6.5, 9))
 
     def test_copies(self) -> None:
-        """A balancer that comes back while the inventory is away has no copy of it:
-        nothing can be put into carts there; on the others, everything can."""
+        """A balancer restarted during an inventory outage may fail ``add_to_cart``."""
         self.at(5).begin("kill", "it0")
         away = partial(self.judge, 7, 10, "unavailable")
         self.assertIn("had a leader", away(call="add_to_cart"))
@@ -197,8 +197,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("had a leader", away(call="get_cart"))
 
     def test_busy_machine(self) -> None:
-        """While the machine has less time for everybody, nobody is held to the clock
-        on the wall."""
+        """Deadlines are stretched while the machine is short of CPU time."""
         path = Path(self.mktemp())
         fast, slow = SLOWNESS_USUAL * WORK_SECONDS, 10 * SLOWNESS_USUAL * WORK_SECONDS
         pieces = [(at, at + (slow if 20 <= at < 40 else fast)) for at in range(60)]
@@ -221,8 +220,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(self.judge(32, 35, "timeout", verdict=verdict), "")
 
     def test_machine(self) -> None:
-        """A machine gave enough if it gave nearly all of the time, and its disk never
-        took long."""
+        """A machine is fast enough if it had nearly all CPU time and no slow fsync."""
         path = Path(self.mktemp())
         fast, slow = SLOWNESS_USUAL * WORK_SECONDS, 10 * SLOWNESS_USUAL * WORK_SECONDS
         for busy, sync, enough in (
@@ -237,8 +235,7 @@ class OutagesTests(SynchronousTestCase):
             self.assertEqual(machine.gave_enough, enough, machine)
 
     def test_groups_apart(self) -> None:
-        """What needs two groups may wait while they are kept apart, and for an
-        election's time after it; what needs one of them may not."""
+        """A partition between two groups excuses only the calls that need both."""
         self.now = 1
         with self.outages.estranged("s1r0", "it"):
             self.now = 9
@@ -253,7 +250,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("had a leader", self.judge(22, 25, "unavailable", "s1"))
 
     def test_told(self) -> None:
-        """It is told how many calls were judged, with an excuse and without."""
+        """The summary counts the calls with and without an outage."""
         self.at(1).begin("kill", "it0")
         self.at(9).end("it0")
         self.at(20).begin("kill", "lb1")
@@ -275,8 +272,7 @@ class OutagesTests(SynchronousTestCase):
         )
 
     def test_cut_off_logout(self) -> None:
-        """A logout whose answer was cut off is not known to be done, though its group
-        is well; of no other call, and without any trouble, is that believed."""
+        """Only a logout may time out at once, and only while its group has a fault."""
         self.at(1).begin("lossy", "s1r1").electing = False
         self.assertEqual(self.judge(2, 2.1, "timeout", call="logout"), "")
         self.assertIn("had a leader", self.judge(2, 2.1, "timeout", call="login"))
@@ -287,14 +283,14 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("had a leader", later)
 
     def test_other_refusals(self) -> None:
-        """No outage excuses that a call is refused for another reason."""
+        """No outage excuses the other transient errors."""
         self.at(1).begin("kill", "s1r0")
         for code in ("internal", "overloaded", "not_leader", "rate_limited"):
             self.assertEqual(self.judge(1, 1.1, code), "nothing excuses that")
 
 
 class TokensTests(SynchronousTestCase):
-    """Session tokens where they must not be."""
+    """The search for leaked session tokens."""
 
     def test_found_anywhere(self) -> None:
         """The secret part of a token is found between any other bytes."""

@@ -1,4 +1,4 @@
-"""The shop as a new user meets it: one command, balancers, admin line and tools."""
+"""A new user's first session: starting the shop, buying, and using the tools."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.system.waiting import eventually
 CATALOGUE = Path(__file__).resolve().parents[2] / "examples" / "catalogue.csv"
 
 FRESH = {"A": (100, 100), "B": (250, 100), "C": (999, 100)}
-"""Price and stock of what a fresh cluster sells."""
+"""The price and stock of each demo item."""
 
 
 def sells(inventory: dict[str, Any]) -> dict[str, tuple[int, int]]:
@@ -28,11 +28,10 @@ def sells(inventory: dict[str, Any]) -> dict[str, tuple[int, int]]:
 
 
 class StoryTests(SynchronousTestCase):
-    """``twistd -n cartnet --role all`` and what can be done with it."""
+    """A cluster started with ``twistd -n cartnet --role all``."""
 
     def test_terminal(self) -> None:
-        """The terminal shows the five lines, then the last one, and nothing else; what
-        is made is its owner's alone."""
+        """The process prints only the expected lines, and its files are private."""
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             cluster.wait_until_says("all", "serving")
@@ -71,8 +70,9 @@ class StoryTests(SynchronousTestCase):
 
     @pytest.mark.quick
     def test_shop(self) -> None:
-        """An account, a cart and an order made at one balancer are there at the others,
-        for the same token, and after a clean stop and start."""
+        """A session, cart and order are visible at every balancer and survive a
+        restart.
+        """
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             first, second, third = cluster.balancers
@@ -117,7 +117,9 @@ class StoryTests(SynchronousTestCase):
             self.assertEqual(caught.exception.code, "unauthenticated")
 
     def test_watching(self) -> None:
-        """Who watches the inventory sees it whole, then what changes, until the end."""
+        """An inventory watch delivers a full snapshot, then changes until it is
+        cancelled.
+        """
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with Line(cluster.balancers[1]) as line, cluster.operator() as operator:
@@ -141,7 +143,7 @@ class StoryTests(SynchronousTestCase):
             cluster.stop()
 
     def test_admin_line(self) -> None:
-        """Every command of the admin line does what it says, one reply a command."""
+        """Every admin command works and gives exactly one reply."""
         with running(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.admin() as admin:
@@ -187,7 +189,7 @@ class StoryTests(SynchronousTestCase):
             self.assertRegex(cluster.out("all"), r"\nstopped; data is in db/\n\Z")
 
     def _look_at(self, cluster: Cluster, listed: str) -> None:
-        """Check that ``list`` has a line a replica, as documented."""
+        """Check that ``list`` prints one line per replica in the documented format."""
         lines = listed.splitlines()
         self.assertEqual([line.split()[0] for line in lines], [*cluster.addresses])
         for line, address in zip(lines, cluster.addresses.values(), strict=True):
@@ -198,8 +200,7 @@ class StoryTests(SynchronousTestCase):
             )
 
     def test_tools(self) -> None:
-        """The one-shot tools do their work on a running cluster; a tool that could not
-        says so by its exit status."""
+        """The commands work on a running cluster and report failure by exit status."""
         with running(Path(self.mktemp())) as cluster:
             self.assertEqual(cluster.tool("ctl", "list").returncode, 1)
             cluster.start_all()

@@ -1,4 +1,4 @@
-"""A shop whose processes speak TLS with each other."""
+"""A cluster whose processes use TLS with each other."""
 
 from __future__ import annotations
 
@@ -31,8 +31,7 @@ tls_authority = certs/authority.pem
 
 class TlsTests(SynchronousTestCase):
     def test_another_certificate(self) -> None:
-        """With what `cartnet certs` makes people shop; a replica that comes with
-        another one's certificate is not let in."""
+        """Certificates from `cartnet certs` work, and another replica's is rejected."""
         with running(Path(self.mktemp()), GROUPS) as cluster:
             cluster.tls = REQUIRED
             cluster.configure()
@@ -53,10 +52,10 @@ class TlsTests(SynchronousTestCase):
             cluster.stop()
 
     def test_authority_replaced(self) -> None:
-        """The three rounds of docs/deployment.md need no restart, and lose no order.
+        """The three rounds of docs/deployment.md need no restart and lose no order.
 
-        A replica is restarted after each step all the same: only new connections show
-        that the files of different hosts fit together.
+        The test still restarts a replica after each step, because only new connections
+        show that the hosts' files match.
         """
         with running(Path(self.mktemp()), GROUPS) as cluster:
             old, new, hosts = (cluster.folder / n for n in ("old", "new", "certs"))
@@ -93,7 +92,7 @@ class TlsTests(SynchronousTestCase):
             cluster.stop()
 
     def test_tools(self) -> None:
-        """They speak TLS, and believe the replica that they have dialled alone."""
+        """The commands use TLS and trust only the replica that they meant to reach."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             cluster.tls = REQUIRED.replace("certs/", f"{cluster.folder}/certs/")
             cluster.configure()
@@ -121,7 +120,7 @@ class TlsTests(SynchronousTestCase):
             cluster.stop()
 
     def test_renewed_at_an_edge(self) -> None:
-        """An `ssl:` port takes new files once they fit; `ctl` believes no others."""
+        """An `ssl:` port loads a new certificate once its key matches."""
         with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             folder = cluster.folder
             make(folder, "test", ("own", "new"), 1)

@@ -1,4 +1,4 @@
-"""A release is replaced by today's version, process by process, and back."""
+"""Rolling upgrades from a release to the current code, and rollbacks."""
 
 from __future__ import annotations
 
@@ -18,15 +18,18 @@ from tests.system.upgrade.rolling import WAITED_SECONDS_MAX, upgrade
 from tests.system.waiting import eventually
 
 LOG_KEPT = 20
-"""Entries: a log so short that who lacks a file needs a snapshot."""
+"""A log this short, in entries, forces a snapshot for a replica without a file."""
 
 
 class RollingTests(SynchronousTestCase):
-    """People shop on in what they have (S1 to S9, L1)."""
+    """Customers keep their sessions and carts during an upgrade (S1 to S9, L1)."""
 
     def test_any_order(self) -> None:
-        """Twelve processes are replaced one by one, in any order. Nobody waits for more
-        than a second, nothing is lost or doubled, and all tables stay equal."""
+        """Twelve processes can be upgraded one by one in any order.
+
+        No call waits longer than a second, no write is lost or repeated, and all
+        digests stay equal.
+        """
         self._upgrade_from(FIRST)
 
     def test_any_order_from_the_latest_release(self) -> None:
@@ -41,8 +44,7 @@ class RollingTests(SynchronousTestCase):
             self.assertLessEqual(outcome.longest, WAITED_SECONDS_MAX, lines)
 
     def test_under_a_supervisor(self) -> None:
-        """With ``--processes`` the release is replaced under the supervisor; whatever
-        is restarted then runs the new one."""
+        """With ``--processes``, restarted children run the newly installed release."""
         groups = {"lb": 1, "s1": 3, "it": 1}
         with running(Path(self.mktemp()), groups) as cluster:
             installed = cluster.folder / "installed"
@@ -70,15 +72,17 @@ class RollingTests(SynchronousTestCase):
 
 
 class BackTests(SynchronousTestCase):
-    """The way back to release 0.1.0, and where it ends."""
+    """Rolling back to release 0.1.0, and the limits of that."""
 
     HOSTS = (("lb0", "s1r0"), ("lb1", "s1r1"), ("lb2", "s1r2", "it0"))
     """The replicas of each process."""
 
     def test_back(self) -> None:
-        """A process goes back while its groups wait for another one: without its files,
-        which the release refuses. Once the groups are upgraded they turn it away, and
-        both logs say why; its balancer serves all the same."""
+        """A process can roll back, without its files, until its groups are upgraded.
+
+        After that the groups reject it and both logs explain why. Its balancer still
+        serves.
+        """
         extra = f"[timing]\nlog_kept = {LOG_KEPT}\n"
         groups = {"lb": 3, "s1": 3, "it": 1}
         with running(Path(self.mktemp()), groups, extra=extra) as cluster:
@@ -121,14 +125,14 @@ class BackTests(SynchronousTestCase):
         cluster.start(f"host{host}", *options, "--admin", "none")
 
     def _replace(self, cluster: Cluster, host: int) -> None:
-        """Run today's version in place of whatever a process has run."""
+        """Restart a process with the current code."""
         cluster.stop(f"host{host}")
         self._start(cluster, host)
         for name in self.HOSTS[host]:
             eventually(partial(follows, cluster, name), f"{name} knows who leads")
 
     def _go_back(self, cluster: Cluster) -> None:
-        """Run the release in place of today's version, as it says itself."""
+        """Restart host1 with the old release, deleting the files it rejects."""
         cluster.stop("host1")
         cluster.environment = {"PYTHONPATH": str(source())}
         for name in self.HOSTS[1]:
@@ -147,6 +151,6 @@ class BackTests(SynchronousTestCase):
 
 
 def follows(cluster: Cluster, name: str) -> bool:
-    """Whether a replica is there, and knows who leads."""
+    """Return whether a replica responds and knows its leader."""
     beat = cluster.heartbeat(name)
     return beat is not None and beat["leader"] is not None

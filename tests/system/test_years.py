@@ -15,8 +15,11 @@ from tests.system.years.story import Story, cluster_lines
 
 class YearsTests(SynchronousTestCase):
     def test_new_hosts_and_a_recovery(self) -> None:
-        """A cluster with TLS moves to other hosts while people shop and leaders die;
-        then it goes on from one host, and fences the two that come back."""
+        """A TLS cluster moves to new hosts under load, then recovers from a single
+        host.
+
+        Leaders are killed meanwhile, and the two hosts that return are fenced.
+        """
         with running(Path(self.mktemp()), GROUPS) as cluster:
             hosts = Hosts(cluster)
             hosts.configure(cluster_lines("required"))

@@ -1,4 +1,4 @@
-"""Waiting for what must come to be."""
+"""Polls for a condition with a timeout."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import TypeVar
 T = TypeVar("T")
 
 CONDITION_SECONDS_MAX = 90.0
-"""A busy machine is slow: what takes longer does not happen."""
+"""The timeout for any condition. It is generous because the machine may be busy."""
 
 POLL_SECONDS = 0.02
 
@@ -17,8 +17,7 @@ POLL_SECONDS = 0.02
 def eventually(
     condition: Callable[[], T | None], what: str, pause: float = POLL_SECONDS
 ) -> T:
-    """Ask again, after a pause (in seconds), until there is something other than None
-    or False."""
+    """Poll ``condition`` until its result is true, and return that result."""
     deadline = time.monotonic() + CONDITION_SECONDS_MAX
     while True:
         found = condition()

@@ -1,4 +1,4 @@
-"""A console's HTTP API, as a blocking client sees it."""
+"""A blocking client for the console's HTTP API."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 def api(
     cluster: Cluster, method: str, path: str, body: Any = None, **headers: str
 ) -> Any:
-    """Ask once; return the success body, and fail on anything else."""
+    """Send one request and return its JSON body. An error status fails the test."""
     connection = http.client.HTTPConnection(
         "127.0.0.1", cluster.console_port, timeout=10
     )

@@ -1,4 +1,4 @@
-"""A console's HTTP side over a whole shop in memory, and those who ask it."""
+"""An in-memory console and shop for HTTP tests, and a raw HTTP test client."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ PASSWORD = "correct horse"
 
 
 class Client:
-    """A group, as whoever calls it sees it: its leader answers."""
+    """A fake group client that calls the in-memory leader directly."""
 
     def __init__(self, shopping: Shopping, memory: MemoryGroup) -> None:
         self.group = memory.group
@@ -83,7 +83,7 @@ class Client:
 
 
 class Cluster:
-    """Replicas that do as they are told; what they were told is remembered."""
+    """A fake cluster that records the commands it receives."""
 
     def __init__(self, topology: Topology) -> None:
         self.topology = self.everyone = topology
@@ -102,7 +102,7 @@ class Cluster:
 
 
 class Watched:
-    """What is known of the cluster: as much as the test says."""
+    """A fake observer whose report the test controls."""
 
     def __init__(self) -> None:
         self.leaders: dict[str, str | None] = {"s1": "s1r0", "it": "it0"}
@@ -173,7 +173,7 @@ class _Carts:
 
 
 class Held:
-    """Passes calls on; while ``holds`` names one, its answer waits."""
+    """Forwards calls to the dispatcher, but holds back the call named by ``holds``."""
 
     def __init__(self, calls: ConsoleCalls) -> None:
         self.asked: list[Request] = []
@@ -193,16 +193,16 @@ class Held:
         return held
 
     def release(self) -> None:
-        """Let those that wait be done."""
+        """Forward all held calls."""
         waiting, self._held = self._held, []
         for held, request, caller in waiting:
             self._calls.call(request, caller).chainDeferred(held)
 
 
 class Shopping:
-    """The site under test.
+    """The console under test, on top of an in-memory shop.
 
-    :ivar crowded: whether its process is short of descriptors.
+    :ivar crowded: set this to simulate a shortage of file descriptors.
     """
 
     def __init__(
@@ -269,7 +269,7 @@ class Shopping:
         self.learn()
 
     def learn(self) -> None:
-        """Let the console hear of the inventory as it is now."""
+        """Update the console's cached catalogue from the inventory."""
         leader = self.shop.inventory.leader
         assert leader is not None
         answer: Any = self.shop.send(leader, "get_inventory").result
@@ -289,14 +289,14 @@ class Shopping:
         secure: bool = False,
         **headers: str,
     ) -> Answer:
-        """Ask once, by a connection of its own."""
+        """Send one request on a new connection and return the response."""
         return self.connect(address, secure=secure).ask(method, path, body, **headers)
 
     def api(self, method: str, path: str, body: Any = None, **headers: str) -> Answer:
         return self.ask(method, f"/api/v1{path}", body, **headers)
 
     def token(self, username: str = "ann") -> str:
-        """Make an account, where there is none, and log in; give the token."""
+        """Create an account if necessary, log in and return the session token."""
         account = {"username": username, "password": PASSWORD}
         self.api("POST", "/accounts", account)
         return str(self.api("POST", "/session", account).json["session"])
@@ -306,7 +306,7 @@ class Shopping:
         return str(self.api("POST", "/session", login).json["session"])
 
     def logged(self) -> str:
-        """What the log holds."""
+        """Return the log as text."""
         return "\n".join(
             f"{str(each['log_format']).format(**each)} {each.get('log_failure', '')}"
             for each in self.events
@@ -319,9 +319,9 @@ class Shopping:
 
 @dataclass
 class Answer:
-    """A response.
+    """An HTTP response.
 
-    :ivar headers: by lower-case name; of several the last.
+    :ivar headers: the last value of each header, by lower-case name.
     """
 
     status: int
@@ -334,12 +334,12 @@ class Answer:
 
     @property
     def refusal(self) -> tuple[int, str]:
-        """The status and the error's code."""
+        """The status and the error code."""
         return self.status, self.json["error"]["code"]
 
 
 class Wire:
-    """One connection, byte by byte."""
+    """The client's side of one in-memory HTTP connection."""
 
     def __init__(
         self, shopping: Shopping, address: str, *, secure: bool = False
@@ -365,7 +365,7 @@ class Wire:
     def send(
         self, method: str, path: str, body: Any = None, **headers: str | None
     ) -> None:
-        """Send a request; a header of None is left out."""
+        """Send a request, omitting headers whose value is None."""
         data = body if isinstance(body, bytes) else b""
         given: dict[str, str | None] = {"Host": HOST}
         if body is not None:
@@ -385,7 +385,7 @@ class Wire:
         return self.answer(head_only=method == "HEAD")
 
     def answer(self, *, head_only: bool = False) -> Answer:
-        """Take the next response; all of it must be there."""
+        """Remove and parse the next response, which must be complete."""
         data = self.transport.value()
         head, found, rest = data.partition(b"\r\n\r\n")
         assert found, data
@@ -406,7 +406,7 @@ class Wire:
 
 
 def asset_folder(folder: Path) -> Path:
-    """Make a small web console."""
+    """Create a folder with minimal pages and assets."""
     (folder / "js").mkdir(parents=True)
     page = '<!doctype html><script src="/static/js/a.js"></script>' + " " * 400
     (folder / "index.html").write_text(page)

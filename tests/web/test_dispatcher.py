@@ -1,4 +1,4 @@
-"""Every call at the console: the shop's, the operator's, and who may."""
+"""The console's dispatcher: shop calls, cluster calls and permissions."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class _Watcher:
 
 
 class Watched:
-    """Where a watch's events go."""
+    """A fake sink that records a watch's events."""
 
     writable = True
 
@@ -77,10 +77,10 @@ class Watched:
 
 
 class Observed:
-    """Knows one report, and what was noted.
+    """A fake observer with a fixed report, which records actions.
 
-    :ivar is_broken: it cannot note anything.
-    :ivar watchers: who has subscribed and not cancelled.
+    :ivar is_broken: set this to make recording an action raise an exception.
+    :ivar watchers: the sinks of the active subscriptions.
     """
 
     def __init__(self) -> None:
@@ -102,7 +102,7 @@ class Observed:
 
 
 class Carts:
-    """Watches nothing."""
+    """A fake that checks for a session but never sends a cart."""
 
     async def watch(self, asked: Asked) -> Watching:
         if asked.request.session is None:
@@ -111,7 +111,7 @@ class Carts:
 
 
 class ConsoleTestCase(SynchronousTestCase):
-    """A console among scripted groups, beside a process of small replicas."""
+    """A dispatcher with scripted groups and a process of fake replicas."""
 
     def setUp(self) -> None:
         self.balancing = Balancing()
@@ -158,7 +158,7 @@ class ConsoleTestCase(SynchronousTestCase):
         return self.calls.call(request, Visitor("192.0.2.7"))
 
     def ask(self, call: str, *args: Any, **fields: Any) -> Any:
-        """Ask, and let time pass until there is an answer."""
+        """Make a call and advance the clock until it finishes."""
         asked = self.asking(call, *args, **fields)
 
         async def answered() -> Any:
@@ -172,7 +172,7 @@ class ConsoleTestCase(SynchronousTestCase):
         return caught.exception.code
 
     def no_leader(self) -> None:
-        """Have the inventory group lose its leader."""
+        """Make the inventory group lose its leader."""
         self.inventory.leads = False
         self.inventory.answer = lambda request: error("not_leader", leader=None)
 
@@ -189,20 +189,20 @@ class ConsoleTestCase(SynchronousTestCase):
 
 
 class ShopTests(ConsoleTestCase):
-    """What a balancer answers, the console answers."""
+    """The console handles the same shop calls as a balancer."""
 
     def test_routed(self) -> None:
-        """A shopper's call goes to the shard that the session is of."""
+        """A customer's call goes to the session's shard."""
         answer = self.ask("whoami", session=SHOPPER)
         self.assertEqual(msgspec.json.decode(answer)["user"], "ann")
 
     def test_unknown(self) -> None:
-        """What is no call here is refused, and replicas' own calls are none."""
+        """Unknown calls and replica-only calls are rejected."""
         for call in ("fly", "status", "heartbeat", "take", "supervise", "conservation"):
             self.assertEqual(self.refused(call, {}), "bad_request", call)
 
     def test_bad_arguments(self) -> None:
-        """The console's own calls check their arguments as all others do."""
+        """The console's own calls validate their arguments."""
         for call, args in (
             ("control_replica", {"replica": "s1r1"}),
             ("control_replica", {"replica": "s1r1", "command": "explode"}),
@@ -218,7 +218,7 @@ class ShopTests(ConsoleTestCase):
         self.assertEqual(self.inventory.asked_for, [])
 
     def test_logout(self) -> None:
-        """A logout that has happened is told, with its session."""
+        """Logout listeners are called only after a successful logout."""
         told: list[str] = []
         self.calls.on_logout(told.append)
         self.balancing.shard.answer = lambda request: error("unauthenticated")
@@ -232,7 +232,7 @@ class ShopTests(ConsoleTestCase):
         self.assertEqual(told, [SHOPPER])
 
     def test_answers_are_counted(self) -> None:
-        """Each answer is told, with its call, how long it took and its error."""
+        """Call listeners receive each call's name, duration and error code."""
         told: list[tuple[str, float, str | None]] = []
         self.calls.on_answer(lambda *answer: told.append(answer))
         self.ask("whoami", session=SHOPPER)
@@ -247,17 +247,17 @@ class ShopTests(ConsoleTestCase):
 
 
 class OperatorTests(ConsoleTestCase):
-    """Who may do what to the cluster."""
+    """The permission check for cluster calls."""
 
     def test_may(self) -> None:
-        """The operator's session may; the inventory says that it is one."""
+        """The operator is allowed, after the inventory has confirmed the session."""
         self.assertIsInstance(self.ask("watch_cluster", session=OPERATOR), Watching)
         report = self.ask("get_cluster", session=OPERATOR)
         self.assertEqual(report, {"cluster": "demo"})
         self.assertEqual(self.inventory.calls, ["whoami", "whoami"])
 
     def test_may_not(self) -> None:
-        """Nobody else may, and nothing is done."""
+        """All other sessions are rejected, and nothing is done."""
         for call in OPERATORS_OWN:
             self.assertEqual(self.refused(call), "unauthenticated", call)
             self.assertEqual(self.refused(call, session=SHOPPER), "forbidden", call)
@@ -268,7 +268,7 @@ class OperatorTests(ConsoleTestCase):
         self.assertEqual(self.observed.notes, [])
 
     def test_without_a_leader(self) -> None:
-        """While the inventory has no leader, who was confirmed lately passes, soon."""
+        """Without an inventory leader, a recently confirmed session passes in time."""
         self.assertEqual(self.ask("get_cluster", session=OPERATOR), {"cluster": "demo"})
         self.no_leader()
         began = self.balancing.seams.clock.seconds()
@@ -281,7 +281,7 @@ class OperatorTests(ConsoleTestCase):
         self.assertEqual(self.refused("get_cluster", session="it.x"), "unavailable")
 
     def test_memory_ends(self) -> None:
-        """An hour after it was confirmed, or after its logout, a session passes not."""
+        """A cached confirmation expires after an hour, or at logout."""
         self.ask("get_cluster", session=OPERATOR)
         self.pass_time(OPERATOR_TRUSTED_SECONDS - 10)
         self.ask("get_cluster", session=OPERATOR)
@@ -299,7 +299,7 @@ class OperatorTests(ConsoleTestCase):
         self.assertEqual(self.refused("get_cluster", session=OPERATOR), "unavailable")
 
     def test_refused_is_forgotten(self) -> None:
-        """A session that the inventory knows no more is not believed later."""
+        """A session that the inventory rejects is removed from the cache."""
         self.ask("get_cluster", session=OPERATOR)
         self.inventory.answer = lambda request: error("unauthenticated")
         code = self.refused("get_cluster", session=OPERATOR)
@@ -311,7 +311,7 @@ class OperatorTests(ConsoleTestCase):
 
 
 class WatchTests(ConsoleTestCase):
-    """How long the operator may watch."""
+    """The lifetime of a cluster watch."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -319,7 +319,7 @@ class WatchTests(ConsoleTestCase):
         self.addCleanup(self.watch.leave)
 
     def test_goes_on(self) -> None:
-        """A watch goes on while its session stands, or nobody can say that it fell."""
+        """A watch continues while its session is valid or cannot be checked."""
         self.pass_time(3 * OPERATOR_WATCH_SECONDS)
         self.no_leader()
         self.pass_time(3 * OPERATOR_WATCH_SECONDS)
@@ -329,7 +329,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.watch.events, [b"woken"])
 
     def test_ends_with_the_session(self) -> None:
-        """A session that has ended elsewhere, or long ago, ends its watch soon."""
+        """A watch ends soon after its session expires or is logged out elsewhere."""
         self.inventory.answer = lambda request: error("unauthenticated")
         self.pass_time(OPERATOR_WATCH_SECONDS + 1)
 
@@ -338,7 +338,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.observed.watchers, [])
 
     def test_ends_unconfirmed(self) -> None:
-        """Without a word of the inventory a watch ends an hour after the last one."""
+        """A watch ends an hour after its session was last confirmed."""
         self.no_leader()
         self.pass_time(OPERATOR_TRUSTED_SECONDS - 10)
         self.assertIsNone(self.watch.ended)
@@ -348,7 +348,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.watch.ended.code, "unavailable")
 
     def test_cancelled(self) -> None:
-        """After its end nothing more is asked for a watch."""
+        """A cancelled watch no longer checks its session."""
         self.watch.leave()
         asked = len(self.inventory.calls)
         self.pass_time(2 * OPERATOR_WATCH_SECONDS)
@@ -357,7 +357,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.observed.watchers, [])
 
     def test_broken(self) -> None:
-        """A watch whose session cannot be asked for ends, and the log has why."""
+        """An unexpected error in the session check ends the watch and is logged."""
         self.inventory.answer = lambda request: ok(nonsense=1)
         self.pass_time(OPERATOR_WATCH_SECONDS + 1)
 
@@ -369,14 +369,14 @@ class WatchTests(ConsoleTestCase):
 
 
 class ClusterTests(ConsoleTestCase):
-    """What the operator does to the cluster."""
+    """The operator's commands on the cluster."""
 
     def control(self, command: str, replica: str = "s1r1") -> Any:
         args = {"replica": replica, "command": command}
         return self.ask("control_replica", args, session=OPERATOR)
 
     def test_commands(self) -> None:
-        """Each command is done, said, noted on the timeline and audited."""
+        """Each command is executed, added to the timeline and audited."""
         for command, done, kind in (
             ("pause", "paused", "paused"),
             ("resume", "resumed", "resumed"),
@@ -398,7 +398,7 @@ class ClusterTests(ConsoleTestCase):
             )
 
     def test_transfer(self) -> None:
-        """Leadership is moved, and that is noted."""
+        """A leadership transfer is executed and added to the timeline."""
         answer = self.ask("transfer", session=OPERATOR)
 
         self.assertEqual(answer, {"done": "transferred s1 to s1r1"})
@@ -408,7 +408,7 @@ class ClusterTests(ConsoleTestCase):
         )
 
     def test_refusals(self) -> None:
-        """What cannot be done is refused, and noted nowhere but in the log."""
+        """A failed command is audited but not added to the timeline."""
         for args, code in (
             ({"replica": "s9r9", "command": "kill"}, "not_found"),
             ({"replica": "s1r1", "command": "start"}, "conflict"),
@@ -423,7 +423,7 @@ class ClusterTests(ConsoleTestCase):
         self.assertIn("ann at 192.0.2.7", self.audited()[2])
 
     def test_refusals_are_few(self) -> None:
-        """Strangers do not wash out of the log what the operator has done."""
+        """Rejected commands cannot flood the audit log."""
         for _ in range(2 * AUDIT_OTHERS_PER_MINUTE_MAX):
             self.refused("control_replica", session=SHOPPER)
             self.refused("control_replica", {"replica": 1})
@@ -433,14 +433,14 @@ class ClusterTests(ConsoleTestCase):
         self.assertIn("operator at", self.audited()[-1])
 
     def test_log(self) -> None:
-        """The end of a replica's log is read, as much of it as is asked for."""
+        """``get_log`` returns the requested number of lines."""
         answer = self.ask("get_log", {"replica": "it0", "lines": 1}, session=OPERATOR)
         self.assertEqual(answer, {"lines": ["it0 says 9"]})
         whole = self.ask("get_log", session=OPERATOR)
         self.assertEqual(len(whole["lines"]), min(10, LOG_LINES_DEFAULT))
 
     def test_reads(self) -> None:
-        """Reading is not audited; that it was refused is."""
+        """Reading a log is audited only when it is denied."""
         one = {"replica": "it0", "lines": 1}
         for session in (OPERATOR, SHOPPER, SHOPPER, OPERATOR, SHOPPER):
             if session == OPERATOR:
@@ -453,7 +453,9 @@ class ClusterTests(ConsoleTestCase):
         )
 
     def test_late(self) -> None:
-        """What takes too long is answered honestly, goes on, and is audited then."""
+        """A slow command returns ``timeout``, continues, and is audited when it
+        finishes.
+        """
         self.control("kill")
         self.small.starting["s1r1"] = started = Deferred[None]()
         args = {"replica": "s1r1", "command": "start"}
@@ -466,7 +468,7 @@ class ClusterTests(ConsoleTestCase):
         self.assertEqual(self.observed.notes[-1][0], "started")
 
     def test_broken(self) -> None:
-        """What breaks is in the log, and is told as no more than that."""
+        """An unexpected error is logged, and its details are hidden from the caller."""
         self.observed.is_broken = True
 
         with self.assertRaises(Refused) as caught:

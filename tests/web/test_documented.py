@@ -1,4 +1,4 @@
-"""The page on the API tells what happens."""
+"""The examples and tables in docs/api.md match the real API."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ from tests.web.visiting import Visitor
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "api.md"
 VARIES = {"version", "revision", "placed_at"}
-"""Numbers that depend on what was before."""
+"""The fields whose values depend on earlier state."""
 
 
 def blocks(page: Path) -> list[list[str]]:
-    """A page's examples, line by line."""
+    """Return the lines of each fenced example on a page."""
     found = re.findall(r"(?ms)^```\n(.*?)^```$", page.read_text("utf-8"))
     return [block.splitlines() for block in found]
 
 
 class DocumentedTests(SynchronousTestCase):
-    """Every example is done, in order, and comes out as it is shown."""
+    """Runs every example in order and compares the results with the page."""
 
     page = PAGE
 
@@ -76,7 +76,7 @@ class DocumentedTests(SynchronousTestCase):
         self.assertEqual(plain(got, expected), plain(expected, expected), where)
 
     def test_frames(self) -> None:
-        """Each frame gets the frames that the page shows."""
+        """Each WebSocket example gets the messages that the page shows."""
         self.shopping.token("ann")
         wire: Any = self.shopping
         visitor = Visitor(wire, "127.0.0.1", {})
@@ -95,7 +95,7 @@ class DocumentedTests(SynchronousTestCase):
         self.assertGreater(done, 4)
 
     def test_tables(self) -> None:
-        """All routes, and all codes with their statuses, are on the page."""
+        """The page lists all routes, and all error codes with their statuses."""
         page = self.page.read_text("utf-8")
         routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", page)
         errors = re.findall(r"(?m)^\| (\d{3}) \| (.*) \|$", page)
@@ -108,7 +108,7 @@ class DocumentedTests(SynchronousTestCase):
 
 
 def plain(value: Any, shown: Any) -> Any:
-    """A value without what varies, and without what the page shows as cut (...)."""
+    """Mask the fields that vary and the values that the page abbreviates."""
     if isinstance(shown, str) and shown.endswith("..."):
         return "..."
     if isinstance(value, dict) and isinstance(shown, dict):

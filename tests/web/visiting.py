@@ -1,4 +1,4 @@
-"""WebSockets in memory: a console's side that does as a test says, and browsers."""
+"""An in-memory WebSocket server with scripted calls, and a raw test client."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ HOST = "shop.example:8080"
 
 
 class Calls(Host):
-    """What the WebSockets ask."""
+    """A scripted dispatcher that can also announce logouts."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -46,7 +46,7 @@ class Calls(Host):
 
 
 class Visiting:
-    """WebSockets under test, at ``/ws`` of a site."""
+    """The WebSocket server under test, mounted at ``/ws``."""
 
     def __init__(self) -> None:
         self.clock = Clock()
@@ -66,7 +66,7 @@ class Visiting:
         self.site.noisy = False
 
     def knock(self, address: str = "192.0.2.1", **headers: str | None) -> Visitor:
-        """Ask for a WebSocket; a header of None is left out."""
+        """Send an upgrade request, omitting headers whose value is None."""
         return Visitor(self, address, headers)
 
     def visit(self, **headers: str | None) -> Visitor:
@@ -76,7 +76,7 @@ class Visiting:
         return visitor
 
     def pass_time(self, seconds: float) -> None:
-        """Let time pass, in steps as small as anything looks at it."""
+        """Advance the clock in steps small enough for every timer to fire."""
         for _ in range(round(seconds * 4)):
             self.clock.advance(0.25)
 
@@ -85,7 +85,7 @@ class Visiting:
 
 
 class Visitor:
-    """A browser's side of one connection, byte by byte."""
+    """The client's side of one in-memory WebSocket connection."""
 
     def __init__(
         self, visiting: Visiting, address: str, headers: dict[str, str | None]
@@ -114,17 +114,17 @@ class Visitor:
         return bool(self.transport.disconnecting or self.transport.aborted)
 
     def status(self) -> int:
-        """The status of the handshake."""
+        """Read the handshake response and return its status."""
         self.answer, _, self._unread = self._take().partition(b"\r\n\r\n")
         return int(self.answer.split()[1])
 
     def refusal(self) -> tuple[int, str]:
-        """The status and the error's code, where the handshake was refused."""
+        """Return the status and error code of a rejected handshake."""
         status = self.status()
         error = msgspec.json.decode(self._unread)["error"]
         return status, error["code"]
 
-    # --- what it says -----------------------------------------------------------------
+    # --- Sending ---
 
     def say_bytes(self, data: bytes) -> None:
         self.transport.protocol.dataReceived(data)
@@ -136,13 +136,13 @@ class Visitor:
         self.say(msgspec.json.encode({"id": request_id, "call": call, **more}))
 
     def lose(self) -> None:
-        """The connection is gone."""
+        """Simulate the loss of the connection."""
         self.transport.protocol.connectionLost(Failure(ConnectionDone()))
 
-    # --- what it hears ----------------------------------------------------------------
+    # --- Receiving ---
 
     def heard(self) -> list[dict[str, Any]]:
-        """The messages since this was asked last; a goodbye is remembered."""
+        """Return the messages since the previous call, and record any close code."""
         return [msgspec.json.decode(payload) for payload in self.heard_payloads()]
 
     def heard_payloads(self) -> list[bytes]:
@@ -157,16 +157,16 @@ class Visitor:
         return payloads
 
     def codes(self) -> list[tuple[Any, str]]:
-        """The ids and the error codes of what was said since; ``ok`` for none."""
+        """Return the id and error code (or ``ok``) of each new message."""
         return [(r["id"], r.get("error", {}).get("code", "ok")) for r in self.heard()]
 
     def farewell(self) -> int | None:
-        """The code of the close that was heard, if one was."""
+        """Return the close code that the server sent, if any."""
         self.heard_payloads()
         return self.closed_with
 
     def frames(self) -> list[tuple[int, bytes]]:
-        """Every frame that came whole."""
+        """Return the opcode and payload of each new, complete frame."""
         data = self._unread + self._take()
         found = []
         while len(data) >= 2:
@@ -187,10 +187,10 @@ class Visitor:
         self.transport.clear()
         return data
 
-    # --- how it reads -----------------------------------------------------------------
+    # --- Backpressure ---
 
     def stop_reading(self) -> None:
-        """Leave what is sent unread, so that the transport asks for a pause."""
+        """Simulate a client that stops reading, so that the transport pauses."""
         self.transport.producer.pauseProducing()
 
     def read_on(self) -> None:
@@ -198,7 +198,7 @@ class Visitor:
 
     @property
     def is_read(self) -> bool:
-        """Whether what it says is being read."""
+        """Whether the server is reading from this connection."""
         return self.transport.producerState == "producing"
 
 
@@ -214,7 +214,7 @@ class Wire(Transport):
 def frame(
     payload: bytes, opcode: int = TEXT, *, fin: bool = True, masked: bool = True
 ) -> bytes:
-    """One frame (RFC 6455, 5.2)."""
+    """Encode one WebSocket frame (RFC 6455, 5.2)."""
     mask_bit = 0x80 if masked else 0
     head = bytes([(0x80 if fin else 0) | opcode])
     if len(payload) < 126:

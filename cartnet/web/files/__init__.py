@@ -2,7 +2,7 @@
 
 Read in this order::
 
-    routes.py            the routes that take or return files
+    routes.py            the routes that accept or return files
     upload_limits.py     limits the size and number of uploads
     retry.py             retries a call across an election
     catalogue.py         imports and exports the catalogue

@@ -1,4 +1,4 @@
-"""``/api/v1/catalogue``: a shop's own file becomes the catalogue, and comes back."""
+"""``/api/v1/catalogue``: imports and exports the catalogue as a spreadsheet."""
 
 from __future__ import annotations
 
@@ -41,18 +41,18 @@ T = TypeVar("T")
 PARAMETERS: Final = ("name", "check", "columns", "stock", "prices", "replace")
 
 _LAST: Final = "\U0010ffff"
-"""No article number comes behind it."""
+"""Sorts after every item id, so listing the items after it returns an empty page."""
 
 
 class CatalogueFile:
-    """Reads and writes the catalogue as a file, for staff."""
+    """The HTTP handlers for catalogue import and export. Only staff may use them."""
 
     def __init__(self, calls: Calls, seams: Seams) -> None:
         self._calls = calls
         self._seams = seams
 
     async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Answer what comes of a file, which counts as a whole or not at all."""
+        """Import the uploaded file atomically and respond with a report."""
         refuse_foreign(request)
         query = read_query(request, PARAMETERS)
         wishes = _wishes(query)
@@ -95,13 +95,13 @@ class CatalogueFile:
         for parts, items in enumerate(wanted.parts(), 1):
             args = {"batch": batch, "part": parts - 1, "items": items}
             await self._ask(request, "stage_items", args, Staged)
-        # The demo's items go with the first file of a shop's own.
+        # The shop's first import always removes the demo items.
         replace = replace or wanted.is_first
         args = {"batch": batch, "parts": parts, "replace": replace, "check": check}
         return await self._ask(request, "import_items", args, Imported)
 
     async def give(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Answer with the file, whole or not at all."""
+        """Respond with the catalogue as CSV, built completely before it is sent."""
         refuse_foreign(request)
         query = read_query(request, ("separator", "decimal"))
         separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
@@ -121,7 +121,7 @@ class CatalogueFile:
         return await self._ask(request, "get_shop", {}, ShopInfo)
 
     async def _items(self, request: HttpRequest) -> list[DescribedItem]:
-        """Return all items; that is for the staff alone."""
+        """Return all items. The call requires a staff session."""
         items: list[DescribedItem] = []
         after: str | None = None
         while True:
@@ -152,9 +152,12 @@ class CatalogueFile:
 async def confirm_staff(
     calls: Calls, clock: IReactorTime, request: HttpRequest
 ) -> None:
-    """Make sure that who asks may change the catalogue, as all may who can list it.
+    """Check that the request's user may change the catalogue.
 
-    :raises Refused: ``unauthenticated``, ``forbidden``; or nobody can tell.
+    Listing all items requires the same permission, so this requests an empty page.
+
+    :raises Refused: ``unauthenticated``, ``forbidden``, or the error of an inventory
+        that does not respond.
     """
     await insist(calls, clock, request, "list_items", {"after": _LAST}, first=True)
 

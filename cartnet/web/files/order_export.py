@@ -1,4 +1,4 @@
-"""``GET /api/v1/orders.csv``: the orders of some days, read and sent page by page."""
+"""``GET /api/v1/orders.csv``: streams the orders of a date range page by page."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import Calls
 
 FILTERS: Final = ("status", "delivery", "user", "text", "refund")
-"""What ``find_orders`` takes as it is."""
+"""The query parameters that are passed on to ``find_orders`` as filters."""
 
 _DAYS: Final = ("since", "until")
 SEPARATORS: Final = (",", ";", "\t")
@@ -42,19 +42,20 @@ _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
 class OrderSheet:
-    """Sends orders as a file, with no more than a page of them in memory."""
+    """Streams orders as CSV, holding at most one page of them in memory."""
 
     def __init__(self, calls: Calls, clock: IReactorTime, logger: Logger) -> None:
-        """:param logger: the process's, which keeps why a file has ended too soon."""
+        """:param logger: receives the reason when a download is aborted."""
         self._calls = calls
         self._clock = clock
         self._logger = logger
 
     async def send(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Answer a request; what is returned is the end of the file.
+        """Write the file to the request and return an empty final chunk.
 
-        :raises Refused: before anything was sent. Later the connection is cut off, so
-            that nobody takes a part for the whole.
+        :raises Refused: only before anything was sent. A later error aborts the
+            connection, so that the client cannot mistake a partial file for a complete
+            one.
         """
         refuse_foreign(request)
         query = read_query(request, (*_DAYS, *FILTERS, "separator", "decimal"))
@@ -96,7 +97,7 @@ class OrderSheet:
     async def _read_patiently(
         self, request: HttpRequest, wanted: Mapping[str, Any]
     ) -> Orders:
-        """Read a page, also where that takes an election or two."""
+        """Read a page of orders, retrying while a group elects a leader."""
         found = await insist(
             self._calls, self._clock, request, "find_orders", wanted, first=False
         )
@@ -117,9 +118,9 @@ class OrderSheet:
 
 @implementer(IPushProducer)
 class _Outlet:
-    """The way out of a long answer, which goes as fast as it is read.
+    """Writes a long response with backpressure from the client.
 
-    :ivar closed: nobody reads it any more.
+    :ivar closed: the request has finished or the client has disconnected.
     """
 
     def __init__(self, request: HttpRequest) -> None:
@@ -130,14 +131,14 @@ class _Outlet:
         request.registerProducer(self, True)
 
     async def write(self, data: bytes) -> None:
-        """Send, and wait until there is room for more."""
+        """Write ``data``, then wait until the transport can accept more."""
         if not self.closed:
             self._request.write(data)
         if self._room is not None:
             await self._room
 
     def close(self) -> None:
-        """Leave the request to whoever ends it."""
+        """Unregister from the request. The caller must still finish it."""
         if not self.closed:
             self._request.unregisterProducer()
 
@@ -166,7 +167,9 @@ def _one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
 
 
 def _wanted(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str, Any]:
-    """Make the arguments of ``find_orders``; days are whole ones, the last included."""
+    """Build the arguments of ``find_orders``. Both ends of the date range are
+    inclusive.
+    """
     wanted: dict[str, Any] = {"limit": ORDERS_PER_SHEET_PAGE}
     for name, value in query.items():
         wanted[name] = value
@@ -178,7 +181,7 @@ def _wanted(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str, Any]:
 
 
 def _midnight(name: str, value: str, timezone: ZoneInfo, days: int) -> int:
-    """Return the instant at which a day begins, so many days after one."""
+    """Return the Unix time of midnight, ``days`` after the date ``value``."""
     try:
         if not _DATE.fullmatch(value):
             raise ValueError

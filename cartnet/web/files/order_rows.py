@@ -1,7 +1,7 @@
-"""Orders as rows of a CSV file that people open in a spreadsheet by a double-click.
+"""Formats orders as CSV rows that open correctly in a spreadsheet program.
 
-Excel, LibreOffice and Numbers know UTF-8 by its byte order mark, and take each cell for
-whatever it looks like. So what people have typed is kept from looking like a formula, a
+Excel, LibreOffice and Numbers detect UTF-8 by its byte order mark and guess the type of
+each cell. Text that users entered is therefore escaped if it looks like a formula, a
 number or a date.
 """
 
@@ -33,21 +33,23 @@ COLUMNS: Final = (
 )
 
 _SIGNS: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
-"""What a formula may begin with; a Japanese Excel takes the wide ones, too."""
+"""The characters that can start a formula. Japanese Excel also accepts the full-width
+forms.
+"""
 
 _NUMBER: Final = re.compile(r"(?=.*\d)[\d\s.,:/()'%eE+-]+", re.DOTALL)
-"""What may be read as a number or a date: 0791234567 would lose its zero."""
+"""Matches text that may be read as a number or date: 0791234567 would lose its zero."""
 
 
 @dataclass(frozen=True)
 class Form:
-    """How the reader's spreadsheet wants its files.
+    """The CSV conventions of the user's spreadsheet program.
 
-    :ivar separator: between cells: a comma, a semicolon or a tab.
-    :ivar decimal: a point or a comma.
-    :ivar timezone: in which an order has its day.
-    :ivar decimals: of the amounts of an order that does not state its own.
-    :ivar currency: of such an order, or None.
+    :ivar separator: the cell separator: a comma, a semicolon or a tab.
+    :ivar decimal: the decimal mark: a point or a comma.
+    :ivar timezone: the time zone for order dates and times.
+    :ivar decimals: the number of decimals for orders that did not record their own.
+    :ivar currency: the currency code for orders that did not record their own.
     """
 
     separator: str
@@ -57,7 +59,7 @@ class Form:
     currency: str | None = None
 
     def rows(self, orders: Iterable[Order], *, headed: bool = False) -> bytes:
-        """Return a row for each order, under the names of the columns if ``headed``."""
+        """Return one row per order, after a header row if ``with_header`` is set."""
         text = io.StringIO()
         writer = csv.writer(text, delimiter=self.separator, lineterminator="\r\n")
         if headed:
@@ -108,9 +110,9 @@ def _counted(line: ShownLine) -> str:
 
 
 def kept_text(typed: str | None) -> str:
-    """Return what somebody has typed so that a spreadsheet takes it for text.
+    """Escape user input so that a spreadsheet treats it as text.
 
-    An apostrophe in front does that everywhere, and leaves it readable.
+    A leading apostrophe works in every spreadsheet program and keeps the text readable.
     """
     text = (typed or "").replace("\r\n", "\n")
     visible = (

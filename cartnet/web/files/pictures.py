@@ -1,4 +1,4 @@
-"""Items' pictures: uploaded by the staff, kept in a folder, served to everybody."""
+"""Stores the item pictures that staff upload, and serves them publicly."""
 
 from __future__ import annotations
 
@@ -38,26 +38,26 @@ _BEGINNINGS: Final = {
     "gif": re.compile(rb"GIF8[79]a"),
     "avif": re.compile(rb".{4}ftyp(avi[fs]|.{4,32}avif)", re.DOTALL),
 }
-"""By which a file is told, whatever it is called."""
+"""The magic bytes that identify each format. The uploaded file's name is ignored."""
 
 NAME: Final = re.compile(rf"[0-9a-f]{{32}}\.({'|'.join(TYPES)})")
 
 
 def stem_of(data: bytes) -> str:
-    """Return what a picture's name begins with."""
+    """Return the content hash that a picture's file name starts with."""
     return sha256(data).hexdigest()[:32]
 
 
 class Uploaded(msgspec.Struct):
-    """The name of a picture that was uploaded, for an item's ``picture``."""
+    """The name of an uploaded picture, for use in an item's ``picture`` field."""
 
     picture: str
 
 
 class Pictures:
-    """Keeps pictures under the hash of their bytes: the same one is there once.
+    """Stores pictures under their content hash, so duplicates are stored once.
 
-    :param folder: where; several consoles may share it.
+    :param folder: the picture folder. Several consoles may share it.
     """
 
     def __init__(self, calls: Calls, seams: Seams, folder: Path) -> None:
@@ -66,7 +66,7 @@ class Pictures:
         self._folder = folder
 
     async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Keep a picture, and answer what it is called."""
+        """Store the uploaded picture and respond with its name."""
         refuse_foreign(request)
         await confirm_staff(self._calls, self._seams.clock, request)
         assert request.content is not None, "it has arrived"
@@ -87,7 +87,7 @@ class Pictures:
         return respond(request, msgspec.json.encode(Uploaded(name)), 201)
 
     def _keep(self, name: str, data: bytes) -> None:
-        """Write a file that is there whole or not at all, also after a power cut."""
+        """Write a picture atomically, so that a power cut leaves no partial file."""
         path = self._folder / name
         if path.exists():
             return
@@ -103,7 +103,7 @@ class Pictures:
             part.unlink(missing_ok=True)
 
     async def give(self, request: HttpRequest, in_path: Mapping[str, str]) -> bytes:
-        """Answer with a picture, and never with anything else."""
+        """Serve a picture. The name is validated so that no other file can be read."""
         found = NAME.fullmatch(in_path["name"])
         try:
             if found is None:
@@ -114,7 +114,7 @@ class Pictures:
             raise Refused("not_found", "there is no such picture") from None
         headers = {
             "Content-Type": TYPES[found[1]],
-            # Its name is that of its bytes.
+            # The name is a content hash, so the content never changes.
             "Cache-Control": "public, max-age=31536000, immutable",
         }
         return respond(request, data, headers=headers)

@@ -1,4 +1,4 @@
-"""The calls of an import or a download, which has to outlast an election."""
+"""Retries the calls of an import or download, so that it survives an election."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import Calls
 
 _PASSING: Final = ("unavailable", "overloaded", "timeout")
-"""What is refused for a moment: all that is asked for here may be repeated."""
+"""The error codes to retry. Every call made through this module is idempotent."""
 
 
 async def insist(
@@ -34,10 +34,12 @@ async def insist(
     *,
     first: bool,
 ) -> object:
-    """Ask, and ask again where that takes an election or two.
+    """Make a call with the request's session, retrying transient errors.
 
-    :param first: false where the request has made a call before, as staff.
-    :raises Refused: for good, or still after ``SHEET_PATIENCE_SECONDS``.
+    :param first: false if this HTTP request has already made a call as staff. The call
+        then does not count against the rate limit again.
+    :raises Refused: the error is permanent, or persists after
+        ``SHEET_PATIENCE_SECONDS``.
     """
     caller = Visitor(request) if first else Continuing(Visitor(request))
     asked = Request(

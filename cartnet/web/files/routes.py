@@ -1,4 +1,4 @@
-"""The API's routes that take or give files, as its description has them."""
+"""Describes the upload and download routes for the OpenAPI document."""
 
 from __future__ import annotations
 
@@ -22,10 +22,12 @@ _WORKBOOK: Final = "application/vnd.openxmlformats-officedocument.spreadsheetml.
 
 @dataclass(frozen=True)
 class FileRoute:
-    """One method of one path, for staff.
+    """One staff-only route that accepts or returns a file.
 
-    :ivar answer: its struct; None: a CSV file.
-    :ivar takes: the types of the body, if it has one, and how large that may be.
+    :ivar response_type: the response struct, or None for a CSV file.
+    :ivar content_types: the accepted media types of the body. Empty if there is no
+        body.
+    :ivar size: the body's size limit, as text for the document.
     """
 
     method: str

@@ -1,4 +1,4 @@
-"""Which requests may bring files, how large, and how many of them at once."""
+"""Limits which requests may upload files, how large, and how many at once."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _BYTES_MAX: Final = {
 
 
 class Uploads:
-    """Counts the files that are in memory."""
+    """Limits the size and number of the uploads held in memory."""
 
     def __init__(self, calls: Calls, clock: IReactorTime) -> None:
         self._calls = calls
@@ -41,10 +41,9 @@ class Uploads:
         self._bringing: Counter[str] = Counter()
 
     def admit(self, request: Request, method: bytes, path: bytes) -> int:
-        """Return how many bytes a request may bring, whose head alone is here.
+        """Return a request's body limit in bytes, before its body is read.
 
-        :raises Refused: ``unauthenticated`` for whoever does not even claim to be of
-            the staff.
+        :raises Refused: ``unauthenticated`` for an upload without a session token.
         """
         allowed = _BYTES_MAX.get((method, path))
         if allowed is None:
@@ -54,12 +53,12 @@ class Uploads:
         return allowed
 
     async def seat(self, request: Request) -> None:
-        """Give a file one of the places until its answer, once it is the staff's.
+        """Check the user's permission and hold an upload slot until the request ends.
 
-        :raises Refused: as :func:`confirm_staff`; ``overloaded``: so many others bring
-            files.
+        :raises Refused: the errors of :func:`require_catalogue_permission`, or
+            ``overloaded`` if no slot is free.
         """
-        # Asked for first: the connection may end while the session is looked up.
+        # Register first, because the connection may close while the session is checked.
         ended = request.notifyFinish().addErrback(lambda _: None)
         refuse_foreign(request)
         await confirm_staff(self._calls, self._clock, request)

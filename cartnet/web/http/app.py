@@ -1,4 +1,4 @@
-"""Klein's routes: the API's table, the pages, and what monitors ask for."""
+"""The Klein application: routes for the API, pages, files and monitoring."""
 
 from __future__ import annotations
 
@@ -59,9 +59,9 @@ _METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
 
 
 class Api:
-    """Answers HTTP requests.
+    """Routes HTTP requests to their handlers.
 
-    :ivar resource: what Twisted's site renders.
+    :ivar resource: the resource for Twisted's site to render.
     """
 
     def __init__(
@@ -74,7 +74,7 @@ class Api:
         shop: Shop,
         pictures: Path,
     ) -> None:
-        """:param pictures: the folder of items' pictures."""
+        """:param pictures: the folder that holds item pictures."""
         self._in_hand: set[Deferred[bytes]] = set()
         self._idle: list[Deferred[None]] = []
         self._calls = calls
@@ -112,7 +112,7 @@ class Api:
         self.resource: IResource = app.resource()
 
     def idle(self) -> Deferred[None]:
-        """Fire once no request is without its answer."""
+        """Return a Deferred that fires when no request is in flight."""
         if not self._in_hand:
             return succeed(None)
         idle: Deferred[None] = Deferred()
@@ -138,10 +138,11 @@ class Api:
     def _finish(
         self, request: HttpRequest, answering: Awaitable[bytes]
     ) -> Deferred[bytes]:
-        """See an answer through, whatever Klein does.
+        """Run a handler to completion, even if Klein cancels the request.
 
-        It cancels a handler whose client leaves, even between a commit and what has to
-        follow it. What is returned here may be cancelled; the work goes on.
+        Klein cancels a handler when its client disconnects, possibly between a commit
+        and the work that must follow it. Cancelling the returned Deferred does not
+        affect the handler.
         """
 
         async def answered() -> bytes:
@@ -170,8 +171,8 @@ class Api:
         path = shown(unquote(request.path.decode("latin-1")))
         refused = Refused("not_found", f"there is nothing at {path}")
         if isinstance(error, MethodNotAllowed):
-            # A path without placeholders is described by itself, though it may be an
-            # item's as well.
+            # A literal path may also match a pattern such as /inventory/{item}. Report
+            # only the literal path's methods.
             methods = _METHODS.get(request.path) or error.valid_methods or ()
             allowed = ", ".join(sorted(methods))
             refused = Unfit(
@@ -186,7 +187,7 @@ class Api:
         return _respond_refused(request, refused)
 
     def _refuse(self, request: HttpRequest, failure: Failure) -> bytes:
-        """Answer what went wrong; what is our own fault is for the log alone."""
+        """Respond with an error. The details of internal errors go only to the log."""
         refused = failure.value
         if not isinstance(refused, Refused):
             self._logger.failure(
@@ -236,7 +237,8 @@ class Api:
         attempt = msgspec.structs.replace(asked, session=before)
         visitor = Visitor(request)
         if is_loopback(visitor.address) and is_proxied(request):
-            # One of them who guesses must not keep all others out, as by address.
+            # Behind an untrusted local proxy all visitors share one address. Do not
+            # limit by that address, or one password guesser would lock out everyone.
             visitor.address = ""
         value = await self._calls.call(attempt, visitor)
         body = msgspec.json.encode(value)
@@ -254,7 +256,7 @@ class Api:
         return respond(request, body, 201)
 
     async def _end_session(self, request: HttpRequest, session: str) -> None:
-        """End the session that a login came with, if that can be had soon."""
+        """Try briefly to log out the session that the new login replaces."""
         ending = self._calls.call(
             Request(id=0, call="logout", session=session), Visitor(request)
         )
@@ -278,7 +280,7 @@ class Api:
         return respond(request, b"", 204)
 
     def _end_cookie(self, request: HttpRequest, asked: Request) -> None:
-        """Clear the cookie of a session that has ended; another one's stays."""
+        """Clear the session cookie, unless it holds a different session."""
         cookie = session_in(header(request, "Cookie"), secure=request.isSecure())
         if cookie in (None, asked.session):
             self._set_cookie(request, "", 0)
@@ -329,7 +331,9 @@ class Api:
         return respond(request, b"", 308, {"Location": "/operator"})
 
     def _not_found(self, request: HttpRequest, page: File) -> bytes:
-        """What a browser shows where there is nothing; programs get JSON."""
+        """Respond with the HTML 404 page. Clients that do not accept HTML get JSON
+        instead.
+        """
         _, headers, body = page.answer(header(request, "Accept-Encoding") or "", "")
         headers |= {"Cache-Control": "no-store", "Vary": "Accept, Accept-Encoding"}
         return respond(request, body, 404, headers)

@@ -1,4 +1,4 @@
-"""One HTTP connection: its requests, their bounds, and headers on every answer."""
+"""One HTTP connection, with limits on its requests and headers on every response."""
 
 from __future__ import annotations
 
@@ -38,43 +38,45 @@ if TYPE_CHECKING:
 _METHOD: Final = re.compile(rb"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,32}")
 _FIRST_LINE: Final = re.compile(rb"[^ ]+ [^ ]+ (HTTP/[0-9][0-9.]{0,7})")
 _TLS: Final = b"\x16\x03"
-"""How a TLS handshake begins (RFC 8446, 5.1); it may hold no line's end for long."""
+"""The first bytes of a TLS handshake (RFC 8446, 5.1). A handshake may contain no line
+break, so the line parser would wait instead of rejecting it.
+"""
 
 _ENCODINGS: Final = (b"chunked", b"identity")
 _ABSOLUTE: Final = re.compile(rb"https?://[^/?]*", re.IGNORECASE)
 
 
 class Requests(Protocol):
-    """What the site does for all its requests."""
+    """The services that the site provides to its requests."""
 
     def admit(self, request: HttpRequest, method: bytes, path: bytes) -> int:
-        """How many bytes a request may bring; raises Refused where it may not."""
+        """Return the body limit in bytes, or raise ``Refused``."""
 
     async def seat(self, request: HttpRequest) -> None:
-        """Wait until its file may be read; raises Refused where it may not."""
+        """Wait until the upload may be read, or raise ``Refused`` to reject it."""
 
     def new_id(self) -> str:
-        """An id for a request."""
+        """Generate a request id."""
 
     def seconds(self) -> float:
-        """The clock."""
+        """Return the current time of the reactor's clock."""
 
     @property
     def proxies(self) -> Proxies:
-        """Who may say for whom they ask."""
+        """The proxies whose ``X-Forwarded-*`` headers are trusted."""
 
     def count(self, route: str, method: str, status: int, seconds: float) -> None:
-        """A request was answered."""
+        """Record a finished request in the metrics."""
 
     def log_failure(self, request_id: str, failure: Failure) -> None:
-        """A request has met a mistake of ours."""
+        """Log an unexpected exception that occurred while handling a request."""
 
 
 class HttpRequest(server.Request):
-    """A request with an id, whose body and head are bounded.
+    """A request with an id and a size limit on its body.
 
-    :ivar id: what its answer and the log call it.
-    :ivar route: the path of its route, its placeholders unfilled.
+    :ivar id: identifies the request in the ``X-Request-Id`` header and in the log.
+    :ivar route: the path pattern that matched, such as ``/items/{item}``.
     """
 
     channel: Channel
@@ -82,7 +84,7 @@ class HttpRequest(server.Request):
     def __init__(self, channel: Channel, *args: Any, **named: Any) -> None:
         super().__init__(channel, *args, **named)
         self._requests: Requests = channel.site
-        self._peer = channel.getPeer()  # Later it may have left.
+        self._peer = channel.getPeer()  # Not available after a disconnect.
         self.id = self._requests.new_id()
         self.route = OTHER
         self.began = self._requests.seconds()
@@ -91,18 +93,19 @@ class HttpRequest(server.Request):
 
     @override
     def isSecure(self) -> bool:
-        """Whether the browser has come by HTTPS."""
+        """Return whether the client used HTTPS, directly or to a trusted proxy."""
         proxies, headers = self._requests.proxies, self.requestHeaders
         return super().isSecure() or proxies.is_secure(self._peer, headers)
 
     @override
     def getClientAddress(self) -> IAddress:
-        """Who asks, through whatever proxy that is trusted."""
+        """Return the client's address, looking through trusted proxies."""
         return self._requests.proxies.asker(self._peer, self.requestHeaders)
 
     @override
     def gotLength(self, length: int | None) -> None:
-        # In memory: it is small, or one of few.
+        # Buffer the body in memory: it is either small or one of a limited number of
+        # uploads.
         self.content = BytesIO()
         method, target = self.channel.asked_for
         path = _ABSOLUTE.sub(b"", target.partition(b"?")[0], count=1)
@@ -154,7 +157,7 @@ class HttpRequest(server.Request):
     def process(self) -> None:
         for name, value in headers_for(self.id, secure=self.isSecure()).items():
             self.setHeader(name, value)
-        # A proxy's form of a request's target (RFC 9112, 3.2.2).
+        # Accept the absolute form of the request target (RFC 9112, 3.2.2).
         self.path = _ABSOLUTE.sub(b"", self.path, count=1) or b"/"
         fault = self._fault()
         if fault is not None:
@@ -164,11 +167,11 @@ class HttpRequest(server.Request):
 
     @override
     def setResponseCode(self, code: int, message: bytes | None = None) -> None:
-        # Twisted lacks the phrases of newer codes.
+        # Twisted lacks the reason phrases of newer status codes.
         super().setResponseCode(code, message or HTTPStatus(code).phrase.encode())
 
     def _fault(self) -> str | None:
-        """What Klein could not route."""
+        """Return why Klein could not route this request, or None if it is valid."""
         hosts = self.requestHeaders.getRawHeaders(b"Host") or []
         if len(hosts) > 1 or (not hosts and self.clientproto == b"HTTP/1.1"):
             return "a request has one Host header"
@@ -185,7 +188,7 @@ class HttpRequest(server.Request):
 
     @override
     def render(self, resrc: IResource) -> None:
-        # Twisted has named itself meanwhile.
+        # Twisted has overwritten the Server header by now.
         self.setHeader("Server", SECURITY_HEADERS["Server"])
         super().render(resrc)
 
@@ -202,7 +205,7 @@ class HttpRequest(server.Request):
 
 
 class Channel(http.HTTPChannel):
-    """One connection, with bounds on the time and the size of what comes in."""
+    """One HTTP connection, with limits on the size and duration of requests."""
 
     site: Any
     transport: Any
@@ -217,24 +220,24 @@ class Channel(http.HTTPChannel):
         self._line = b""
         self._timer: IDelayedCall | None = None
 
-    # --- what comes in ---------------------------------------------------------------
+    # --- Input ---
 
     @property
     def asked_for(self) -> tuple[bytes, bytes]:
-        """The method and the target of the request whose head has just come."""
+        """The method and target of the request whose headers were just received."""
         return self._command, self._path
 
     def give_time(self) -> None:
-        """Let a file arrive, by a slow line, too."""
+        """Extend the request's timeout, so that a file can arrive over a slow link."""
         self._set_timer(HTTP_UPLOAD_SECONDS_MAX)
 
     def hold(self) -> None:
-        """Leave a request's body unread until :meth:`read_on`."""
+        """Stop reading the request's body until :meth:`resume_body` is called."""
         self._held = self.paused = True
         self._networkProducer.pauseProducing()
 
     def read_on(self) -> None:
-        """Take the body that was held back."""
+        """Continue reading the body after :meth:`pause_body`."""
         self._held = False
         if not self._waitingForTransport:
             self.resumeProducing()
@@ -268,16 +271,17 @@ class Channel(http.HTTPChannel):
             self._set_timer(None)
             super().allContentReceived()
 
-    # --- refusals --------------------------------------------------------------------
+    # --- Invalid requests ---
 
     def refuse(self, refused: Refused) -> None:
-        """Answer at once, whatever is still to come, and close."""
+        """Send an error at once, discard further input, and close the connection."""
         if self._refused:
             return
         self._refused = True
         self.write(raw_refusal(refused, self.site.new_id(), secure=self.isSecure()))
         self.site.count(OTHER, OTHER, status_of(refused), 0.0)
-        # A close now, with data unread, would be a reset: it overtakes the answer.
+        # Delay the close. Closing with unread data sends a TCP reset, which can destroy
+        # the response.
         self.setTimeout(None)
         self._set_timer(HTTP_LINGER_SECONDS_MAX)
 
@@ -286,7 +290,7 @@ class Channel(http.HTTPChannel):
         self.refuse(Refused("bad_request", self._what_is_wrong()))
 
     def _what_is_wrong(self) -> str:
-        """Why Twisted takes it for no request."""
+        """Explain why Twisted could not parse the request."""
         if not self.line_mode:
             return "the body's chunks are not as Transfer-Encoding: chunked has them"
         if self._receivedHeaderSize > self.totalHeadersSize:
@@ -330,14 +334,15 @@ class Channel(http.HTTPChannel):
         if not self._refused:
             super()._send100Continue()
 
-    # --- the other side's pace --------------------------------------------------------
+    # --- Backpressure ---
 
     @override
     def pauseProducing(self) -> None:
-        """Much is unread: begin with no further request until it has been read.
+        """Stop handling requests until the client has read the buffered responses.
 
-        Twisted reads no more, but would answer all requests that it has read: a few
-        KiB of those are many MiB of answers.
+        Twisted only stops reading from the socket, and would still handle the requests
+        it has buffered. A few KiB of pipelined requests can produce many MiB of
+        responses.
         """
         super().pauseProducing()
         self.paused = True
@@ -353,15 +358,15 @@ class Channel(http.HTTPChannel):
         if self._buffer and not self._handlingRequest:
             self.dataReceived(b"")
 
-    # --- the end ---------------------------------------------------------------------
+    # --- Closing ---
 
     @property
     def idle(self) -> bool:
-        """Whether it has no request in hand."""
+        """Whether no request is being handled."""
         return not self._handlingRequest
 
     def wind_up(self) -> None:
-        """Close as soon as the request in hand has its answer."""
+        """Close the connection once the current request, if any, has its response."""
         if not self._handlingRequest:
             self.loseConnection()
         elif self.requests:

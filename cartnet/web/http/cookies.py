@@ -1,4 +1,4 @@
-"""What a browser sends along by itself: the page's origin, and our cookies."""
+"""Session cookies and checks of the ``Origin`` and ``Host`` headers."""
 
 from __future__ import annotations
 
@@ -9,24 +9,27 @@ from cartnet.base.limits import SESSION_CHARACTERS_MAX
 from cartnet.replication.cluster.address import is_loopback
 
 Cookie = Literal["session", "device"]
-"""The session's, or the one that outlives it: the last login's token, by which the next
-login is known to come from where its user has logged in before."""
+"""The two cookies. ``session`` holds the session token. ``device`` holds the last
+login's token and outlives the session, so that the next login can be recognised as
+coming from a known device.
+"""
 
 _HOST: Final = re.compile(r"(?:\[([^\]]+)\]|([^:\[\]]+))(?::[0-9]*)?")
 
 TOKEN: Final = re.compile(rf"[!-~]{{1,{SESSION_CHARACTERS_MAX}}}")
-"""What a session's token looks like, at most."""
+"""The syntax of a session token: printable ASCII of limited length."""
 
 
 def cookie_name(cookie: Cookie = "session", *, secure: bool) -> str:
-    """The name of a cookie; ``secure``: over TLS."""
+    """Return a cookie's name, which has the ``__Host-`` prefix over HTTPS."""
     return f"__Host-cartnet_{cookie}" if secure else f"cartnet_{cookie}"
 
 
 def is_foreign(origin: str | None, host: str | None, *, secure: bool) -> bool:
-    """Say whether a request comes from another site's page.
+    """Return whether a request comes from a page of another site.
 
-    Programs send no origin, and may come. ``null`` is nobody's own.
+    API clients send no ``Origin`` header and are allowed. The origin ``null`` counts as
+    another site.
 
     :param origin: the ``Origin`` header, if any.
     :param host: the ``Host`` header, which browsers do not let a page choose.
@@ -39,7 +42,7 @@ def is_foreign(origin: str | None, host: str | None, *, secure: bool) -> bool:
 
 
 def names_loopback(host: str | None) -> bool:
-    """Say whether a ``Host`` header names this machine as only itself can reach it."""
+    """Return whether a ``Host`` header is ``localhost`` or a loopback address."""
     found = _HOST.fullmatch(host or "")
     return found is not None and is_loopback((found[1] or found[2]).lower())
 
@@ -47,7 +50,7 @@ def names_loopback(host: str | None) -> bool:
 def session_in(
     cookies: str | None, cookie: Cookie = "session", *, secure: bool
 ) -> str | None:
-    """Find a session in a ``Cookie`` header; whether it is good is not known."""
+    """Extract a session token from a ``Cookie`` header, checking only its syntax."""
     for each in (cookies or "").split(";"):
         name, _, value = each.strip().partition("=")
         if name == cookie_name(cookie, secure=secure):

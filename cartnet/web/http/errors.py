@@ -1,4 +1,4 @@
-"""Errors as HTTP has them: a status, a JSON body, and when to try again."""
+"""Maps API errors to HTTP statuses, headers and JSON bodies."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ STATUS_OF: Final[Mapping[Code, int]] = {
     "overloaded": 503,
     "timeout": 504,
 }
-"""The status of an error; ``bad_request`` is 405 or 415 as well (:class:`Unfit`)."""
+"""The HTTP status of each error code. :class:`HttpStatusError` overrides it."""
 
 
 class Unfit(Refused):
-    """A ``bad_request`` for which HTTP has a status of its own.
+    """A ``bad_request`` error with a more specific HTTP status than 400.
 
-    :ivar status: 405, 415 or 426.
-    :ivar headers: what goes with it.
+    :ivar status: the HTTP status, such as 405, 415 or 426.
+    :ivar headers: additional response headers.
     """
 
     def __init__(
@@ -49,12 +49,12 @@ class Unfit(Refused):
 
 
 def status_of(refused: Refused) -> int:
-    """The HTTP status of an error."""
+    """Return the HTTP status for an error."""
     return refused.status if isinstance(refused, Unfit) else STATUS_OF[refused.code]
 
 
 def headers_of(refused: Refused) -> dict[str, str]:
-    """The headers that go with an error."""
+    """Return the response headers for an error, such as ``Retry-After``."""
     headers = dict(refused.headers) if isinstance(refused, Unfit) else {}
     status = status_of(refused)
     if status == 401:
@@ -66,7 +66,7 @@ def headers_of(refused: Refused) -> dict[str, str]:
 
 
 def body_of(refused: Refused, request_id: str) -> bytes:
-    """The JSON of an error; what is our own fault can be found in the log by its id."""
+    """Return an error's JSON body. Internal errors include the request id."""
     details: dict[str, Any] = refused.details
     if refused.code == "internal":
         details = {**details, "request_id": request_id}

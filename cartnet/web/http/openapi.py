@@ -1,6 +1,6 @@
-"""The API's description (OpenAPI 3.1), from the table of routes and the types they use.
+"""Generates the OpenAPI 3.1 document from the routes and their types.
 
-What is said of a request is what is checked: the same forms say both.
+The same structs validate requests at run time, so the document cannot drift from them.
 """
 
 from __future__ import annotations
@@ -51,7 +51,9 @@ _FORMS: Final[dict[str, dict[str, Any]]] = {
     "password": _PASSWORD,
     "new_password": _PASSWORD,
 }
-"""Forms of which a schema can only say the greater part: what it permits is taken."""
+"""Schemas for fields whose rules JSON Schema can only approximate. Every value that
+they permit is accepted.
+"""
 
 _KEY: Final = {
     "name": "Idempotency-Key",
@@ -88,11 +90,11 @@ _ANY: Final[tuple[Code, ...]] = (
     "timeout",
     "internal",
 )
-"""What any call may be refused with."""
+"""The error codes that any call can return."""
 
 
 class Details(msgspec.Struct, omit_defaults=True):
-    """What a program needs to go on; which of these are there depends on the code."""
+    """Machine-readable details of an error. The fields present depend on its code."""
 
     shortages: list[Shortage] = []
     total: int = 0
@@ -106,7 +108,7 @@ class Details(msgspec.Struct, omit_defaults=True):
 
 
 class Problem(msgspec.Struct):
-    """What was wrong, and what would be right."""
+    """An error code with a human-readable message and machine-readable details."""
 
     code: Code
     message: str
@@ -114,13 +116,13 @@ class Problem(msgspec.Struct):
 
 
 class Error(msgspec.Struct):
-    """The body of every error."""
+    """The body of every error response."""
 
     error: Problem
 
 
 def document(*, secure: bool) -> dict[str, Any]:
-    """Describe the API as it is served with (``secure``) or without TLS."""
+    """Build the OpenAPI document. ``secure`` selects the cookie name for HTTPS."""
     bodies = [route.call.arguments for route in ROUTES if route.in_body]
     answers = [route.call.answer for route in ROUTES if route.call.answer is not None]
     answers += [route.answer for route in FILE_ROUTES if route.answer is not None]
@@ -207,7 +209,7 @@ def _operation(route: Route, schemas: dict[str, Any]) -> dict[str, Any]:
 
 
 def _sheet() -> dict[str, Any]:
-    """Describe the file of orders: a search of theirs, by days."""
+    """Describe the order export, which takes the filters of ``find_orders``."""
     search = next(route for route in ROUTES if route.call.name == "find_orders")
     fields = msgspec.json.schema_components([search.call.arguments])[1]["FindOrders"]
     day = {"type": "string", "format": "date"}
@@ -236,7 +238,7 @@ def _sheet() -> dict[str, Any]:
 
 
 def _file(route: FileRoute) -> dict[str, Any]:
-    """Describe a route that takes or gives a file."""
+    """Describe a route that accepts or returns a file."""
     codes: set[Code] = {*_ANY, "unauthenticated"}
     if route.takes:
         codes |= {"too_large", "not_found", "conflict"}
@@ -278,7 +280,7 @@ def _parameter(
     name: str, place: str, fields: dict[str, Any], argument: str
 ) -> dict[str, Any]:
     schema = _form(argument, fields)
-    schema = schema.get("anyOf", [schema])[0]  # A null is one that is left out.
+    schema = schema.get("anyOf", [schema])[0]  # Drop the null alternative.
     return {
         "name": name,
         "in": place,
@@ -288,7 +290,7 @@ def _parameter(
 
 
 def _whole(schema: Any, forms: dict[str, Any]) -> Any:
-    """Put the schemas that are referred to in place of their names."""
+    """Replace each ``$ref`` with the schema that it refers to."""
     if isinstance(schema, list):
         return [_whole(each, forms) for each in schema]
     if not isinstance(schema, dict):
@@ -315,7 +317,7 @@ def _body(route: Route, fields: dict[str, Any]) -> dict[str, Any]:
         "additionalProperties": False,
     }
     if route.method == "PATCH":
-        # Any of them may be left out, but not all.
+        # Every field is optional, but at least one is required.
         schema["anyOf"] = [
             {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
             for name in route.in_body
@@ -335,8 +337,10 @@ def _responses(route: Route) -> dict[str, Any]:
         success["headers"]["Set-Cookie"] = {"schema": {"type": "string"}}
     codes = {*_ANY, *route.call.refusals}
     if route.in_path:
-        codes.add("not_found")  # What stands there may make it another path.
-    # Some is for everybody, and all of it for the staff.
+        # A parameter's value may turn the path into one that does not exist.
+        codes.add("not_found")
+    # A public call with an ``all`` argument requires a staff session when that argument
+    # is set.
     if route.call.asker != "anyone" or "all" in route.call.arguments.__struct_fields__:
         codes.add("unauthenticated")
     if route.is_write:
@@ -381,7 +385,10 @@ def _self_description() -> dict[str, Any]:
 
 
 def _tidy(schema: Any) -> None:
-    """Patterns as ECMA has them; of a docstring its first paragraph."""
+    """Convert patterns to ECMAScript syntax and shorten descriptions, in place.
+
+    Only the first paragraph of a description is kept.
+    """
     if isinstance(schema, list):
         for each in schema:
             _tidy(each)

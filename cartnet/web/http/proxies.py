@@ -1,4 +1,4 @@
-"""``[console] proxies``: who may say for whom they ask."""
+"""Trusted reverse proxies, as configured by ``[console] proxies``."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ if TYPE_CHECKING:
 
 
 class Proxies:
-    """Reads ``X-Forwarded-*`` of those who are trusted; whatever others say is air.
+    """Reads ``X-Forwarded-*`` headers from trusted proxies and ignores all others.
 
-    :param networks: addresses, or networks such as ``10.0.0.0/8``.
+    :param networks: the proxies' addresses, or networks such as ``10.0.0.0/8``.
     """
 
     def __init__(self, networks: Iterable[str] = ()) -> None:
         self._networks = tuple(ip_network(each) for each in networks)
 
     def asker(self, peer: IAddress, headers: Headers) -> IAddress:
-        """Return the address that a request comes from, behind all trusted proxies."""
+        """Return the nearest address in the chain that is not a trusted proxy."""
         nearest = getattr(peer, "host", "")
         if not self.trust(nearest):
             return peer
@@ -33,7 +33,7 @@ class Proxies:
             try:
                 nearest = str(ip_address(each.strip()))
             except ValueError:
-                break  # Nobody knows who that is: the last one who is known answers.
+                break  # Invalid entry: use the last valid address.
             if not self.trust(nearest):
                 break
         kind: Any = IPv6Address if ":" in nearest else IPv4Address
@@ -41,20 +41,20 @@ class Proxies:
         return address
 
     def is_secure(self, peer: IAddress, headers: Headers) -> bool:
-        """Whether a trusted proxy was asked by HTTPS."""
+        """Return whether a trusted proxy reports that the client used HTTPS."""
         if not self.trust(getattr(peer, "host", "")):
             return False
         said = headers.getRawHeaders("X-Forwarded-Proto") or [""]
         return said[-1].rpartition(",")[2].strip().lower() == "https"
 
     def trust(self, host: str) -> bool:
-        """Whether this one is one of them."""
+        """Return whether ``host`` is a trusted proxy."""
         if not self._networks:
             return False
         try:
             address = ip_address(host)
         except ValueError:
             return False
-        # So IPv4 looks where a port listens for both.
+        # A dual-stack socket reports IPv4 peers as IPv4-mapped IPv6 addresses.
         address = getattr(address, "ipv4_mapped", None) or address
         return any(address in network for network in self._networks)

@@ -1,4 +1,4 @@
-"""An HTTP request -> a call, its body, path, query and headers checked."""
+"""Converts an HTTP request's path, query, headers and body into a call."""
 
 from __future__ import annotations
 
@@ -35,20 +35,19 @@ _INTEGER: Final = re.compile(r"-?[0-9]{1,16}")
 
 
 class Calls(Protocol):
-    """Who answers calls (:class:`cartnet.web.dispatcher.ConsoleCalls`)."""
+    """The interface of :class:`cartnet.web.dispatcher.ConsoleCalls` used for HTTP."""
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Fire with a call's ``ok``; fail with
-        :class:`~cartnet.base.errors.Refused`."""
+        """Fire with the call's result, or fail with ``Refused``."""
 
 
 class Visitor:
-    """Who sent a request: a stranger, as far as the calls are concerned."""
+    """The sender of an HTTP request, who is always an untrusted caller."""
 
     trusted = False
 
     def __init__(self, request: HttpRequest) -> None:
-        # A socket in the file system has no host; whoever can open it is on this one.
+        # A Unix socket has no host, and its peer is always on this machine.
         self.address: str = getattr(request.getClientAddress(), "host", "127.0.0.1")
 
 
@@ -64,19 +63,22 @@ def is_proxied(request: HttpRequest) -> bool:
 
 
 def header(request: HttpRequest, name: str) -> str | None:
-    """A header's value, of several the last; bytes beyond ASCII as in Latin-1."""
+    """Return the last value of a header, decoded as Latin-1."""
     value: bytes | None = request.getHeader(name.encode())
     return None if value is None else value.decode("latin-1")
 
 
 def bearer(request: HttpRequest) -> str | None:
-    """The token of an ``Authorization: Bearer`` header."""
+    """Return the token of an ``Authorization: Bearer`` header, if any."""
     found = _BEARER.fullmatch(header(request, "Authorization") or "")
     return None if found is None else found.group(1)
 
 
 def session_of(request: HttpRequest) -> str | None:
-    """The session's token: of the header, else of the cookie; None is no token."""
+    """Return the session token from the ``Authorization`` header or the cookie.
+
+    Return None if the token is missing or malformed.
+    """
     token = bearer(request)
     if token is None:
         return session_in(header(request, "Cookie"), secure=request.isSecure())
@@ -84,7 +86,7 @@ def session_of(request: HttpRequest) -> str | None:
 
 
 def refuse_foreign(request: HttpRequest) -> None:
-    """:raises Refused: ``forbidden``: another site's page has made the request."""
+    """Raise ``forbidden`` if the request comes from a page of another site."""
     if is_foreign(
         header(request, "Origin"), header(request, "Host"), secure=request.isSecure()
     ):
@@ -94,10 +96,10 @@ def refuse_foreign(request: HttpRequest) -> None:
 def read_call(
     route: Route, request: HttpRequest, in_path: Mapping[str, str]
 ) -> Request:
-    """Make the call that a request asks for; its arguments are not yet checked.
+    """Build the call for an HTTP request. Its arguments are validated later.
 
-    :param in_path: the path's variable segments, percent-encoded.
-    :raises Refused: ``forbidden``: it is another site's; ``bad_request``.
+    :param path_params: the path's variable segments, percent-encoded.
+    :raises Refused: ``forbidden`` for a cross-origin request, or ``bad_request``.
     """
     refuse_foreign(request)
     args = {
@@ -128,11 +130,11 @@ def _decoded(name: str, segment: str) -> str:
 
 
 def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
-    """Read a query's parameters, each of which may stand there once.
+    """Parse the query string, allowing only the parameters in ``known``.
 
-    :raises Refused: ``bad_request``: another is there, or one twice.
+    :raises Refused: ``bad_request`` if a parameter is unknown or repeated.
     """
-    # Twisted's own reading leaves out what has no "=".
+    # Twisted's own parser drops parameters that have no "=".
     _, _, query = request.uri.decode("latin-1").partition("?")
     read: dict[str, str] = {}
     for name, value in parse_qsl(query, keep_blank_values=True):
@@ -192,7 +194,7 @@ def _read_body(route: Route, request: HttpRequest) -> dict[str, Any]:
 
 
 def _whole(value: Any) -> Any:
-    """2.0 is the integer 2, as JSON Schema has it, by which the API is described."""
+    """Convert floats such as 2.0 to integers, which JSON Schema considers equal."""
     match value:
         case float() if value.is_integer() and abs(value) <= INTEGER_MAX:
             return int(value)

@@ -1,4 +1,4 @@
-"""What every HTTP answer carries, and how one is put together."""
+"""Builds HTTP responses and defines the headers that all of them carry."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 SECURITY_HEADERS: Final = {
     "Server": "cartnet",
-    # API data above all; what may be kept says so itself.
+    # The default protects API data. Cacheable responses override it.
     "Cache-Control": "no-store",
     "Content-Security-Policy": "default-src 'none'; script-src 'self';"
     " style-src 'self'; img-src 'self' https: blob:; font-src 'self';"
@@ -24,7 +24,7 @@ SECURITY_HEADERS: Final = {
     " manifest-src 'self'; form-action 'self'; base-uri 'none'; object-src 'none';"
     " frame-ancestors 'none'",
     "X-Content-Type-Options": "nosniff",
-    # Not no-referrer: with it, browsers say `Origin: null` of our own pages' forms.
+    # With no-referrer, browsers would send `Origin: null` for our own forms.
     "Referrer-Policy": "same-origin",
     "Cross-Origin-Opener-Policy": "same-origin",
     "Cross-Origin-Resource-Policy": "same-origin",
@@ -35,12 +35,12 @@ STRICT_TRANSPORT: Final = "max-age=31536000"
 
 
 def new_request_id(token_bytes: Callable[[int], bytes]) -> str:
-    """Draw what an answer and the log call a request."""
+    """Generate a random id for the ``X-Request-Id`` header and the log."""
     return token_bytes(REQUEST_ID_BYTES).hex()
 
 
 def headers_for(request_id: str, *, secure: bool) -> dict[str, str]:
-    """The headers of every answer."""
+    """Return the headers that every response carries."""
     headers = {**SECURITY_HEADERS, "X-Request-Id": request_id}
     if secure:
         headers["Strict-Transport-Security"] = STRICT_TRANSPORT
@@ -48,7 +48,7 @@ def headers_for(request_id: str, *, secure: bool) -> dict[str, str]:
 
 
 def raw_refusal(refused: Refused, request_id: str, *, secure: bool) -> bytes:
-    """A whole answer, where no request is left to answer: its connection ends."""
+    """Serialise an error response for a connection that is about to be closed."""
     body = body_of(refused, request_id)
     status = HTTPStatus(status_of(refused))
     headers = {
@@ -70,7 +70,7 @@ def respond(
     status: int = 200,
     headers: Mapping[str, str] | None = None,
 ) -> bytes:
-    """Set what goes before a body; return the body."""
+    """Set the response's status and headers, and return ``body``."""
     request.setResponseCode(status)
     if status not in (204, 304):
         request.setHeader("Content-Type", "application/json")

@@ -1,7 +1,7 @@
-"""The routes below ``/api/v1``: the calls' definitions as HTTP has them.
+"""Derives the routes under ``/api/v1`` from the call definitions.
 
-A route is a call of the protocol under a method and a path. What the path and the query
-hold are arguments of that call; the rest of them are the fields of the JSON body.
+A route maps an HTTP method and path to a call. The call's arguments come from the path,
+and then from the query for a GET or from the JSON body otherwise.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ _KEYLESS: Final = CONSOLE_CALLS.keys() | {"login", "logout"}
 
 
 class Route:
-    """One method of one path.
+    """The mapping of one HTTP method and path to a call.
 
-    :ivar path: below :data:`PREFIX`.
-    :ivar in_path: its placeholders, and which argument each is.
-    :ivar in_body: the arguments that stand in the body, and
-    :ivar query: those in the query, of which
-    :ivar flags: are true or false, and
-    :ivar numbers: integers.
-    :ivar takes_key: whether an ``Idempotency-Key`` makes it one effect.
+    :ivar path: the path after :data:`PREFIX`.
+    :ivar path_fields: maps each placeholder in the path to an argument name.
+    :ivar body_fields: the arguments that are read from the body.
+    :ivar query: the arguments that are read from the query.
+    :ivar flags: the query arguments that are booleans.
+    :ivar numbers: the query arguments that are integers.
+    :ivar takes_key: whether the route accepts an ``Idempotency-Key`` header.
     """
 
     def __init__(self, call: Call, http: str) -> None:

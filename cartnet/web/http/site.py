@@ -1,4 +1,4 @@
-"""What the console's port serves: HTTP and WebSockets, and how that ends."""
+"""The server on the console's port: connection limits and graceful shutdown."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ if TYPE_CHECKING:
 
 
 class _Site(server.Site):
-    """Twisted's site, without its log file and its clock that ticks every second."""
+    """Twisted's site without its access log and that log's once-a-second timer."""
 
     protocol: Any = Channel
     noisy = False
@@ -95,7 +95,7 @@ class _Site(server.Site):
 
     @override
     def log(self, request: http.Request) -> None:
-        """A request has its answer."""
+        """Record a finished request in the metrics instead of an access log."""
         assert isinstance(request, HttpRequest), "they are all made here"
         method = request.method.decode("latin-1")
         seconds = self.seconds() - request.began
@@ -103,7 +103,7 @@ class _Site(server.Site):
 
 
 class _Root(Resource):
-    """``/ws`` is the WebSockets'; all else is Klein's."""
+    """Routes ``/ws`` to the WebSocket resource and all other paths to Klein."""
 
     def __init__(self, sockets: IResource, rest: IResource) -> None:
         super().__init__()
@@ -112,8 +112,8 @@ class _Root(Resource):
 
     @override
     def getChild(self, path: bytes, request: Any) -> IResource:
-        # Encoded again: a slash within a segment is none between two; nor is one in
-        # front, which Klein would overlook.
+        # Re-encode the segments, so that Klein does not treat an encoded slash as a
+        # separator or ignore an extra leading slash.
         path = request.path[1:]
         if path.startswith(b"/"):
             path = b"%2F" + path[1:]
@@ -126,10 +126,10 @@ class _Root(Resource):
 
 
 class _Connection(ProtocolWrapper):
-    """A connection, whoever speaks on it: WebSockets take them over from HTTP.
+    """Tracks one connection, including after it is upgraded to a WebSocket.
 
-    :ivar host: the address of its other end.
-    :ivar ended: it was cut off; the site hears of it a moment later.
+    :ivar host: the peer's address.
+    :ivar aborted: the connection was aborted, but ``connectionLost`` is still to come.
     """
 
     factory: Site
@@ -144,9 +144,9 @@ class _Connection(ProtocolWrapper):
 
 @implementer(IProtocolNegotiationFactory)
 class Site(WrappingFactory):
-    """What the console's port serves, a bounded number of connections at once.
+    """The factory for the console's port, which limits the number of connections.
 
-    :ivar monitors: answers those who watch the process.
+    :ivar monitors: the handlers of the health and metrics endpoints.
     """
 
     protocol = _Connection
@@ -166,15 +166,13 @@ class Site(WrappingFactory):
         pictures: Path = Path("pictures"),
         proxies: Proxies | None = None,
     ) -> None:
-        """
-        :param sockets: serves ``/ws``.
-        :param reporter: knows the cluster.
-        :param logger: the process's.
-        :param folder: where the pages are.
-        :param metrics_token: opens ``/metrics`` to other machines.
-        :param shop: named in the pages.
-        :param pictures: the folder of items' pictures.
-        :param proxies: who may say for whom they ask.
+        """:param sockets: the resource that serves ``/ws``.
+        :param reporter: the source of cluster reports.
+        :param folder: the folder that holds the pages.
+        :param metrics_token: the token that lets other machines read ``/metrics``.
+        :param shop: the shop's settings, whose name appears in the pages.
+        :param pictures: the folder that holds item pictures.
+        :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         """
         self._proxies = proxies = proxies or Proxies()
         self._clock = seams.clock
@@ -196,7 +194,7 @@ class Site(WrappingFactory):
         super().__init__(_Site(root, seams, meters, logger, proxies, uploads))
 
     def acceptableProtocols(self) -> list[bytes]:  # noqa: N802 # Twisted's name
-        """Offer only HTTP/1.1 by ALPN, which is all that :class:`Channel` speaks.
+        """Offer only HTTP/1.1 by ALPN, since :class:`HttpChannel` lacks HTTP/2.
 
         Twisted's site would also offer HTTP/2 whenever the h2 package is installed.
         """
@@ -219,7 +217,10 @@ class Site(WrappingFactory):
         return connection
 
     def _make_room(self) -> bool:
-        """Where descriptors are short the oldest idle connection goes for a new one."""
+        """Drop the oldest idle connection if file descriptors are running out.
+
+        Return whether a new connection can be accepted.
+        """
         if len(self.protocols) < STRANGERS_WHEN_CROWDED or not self._crowded():
             return True
         for connection in self._http():
@@ -230,7 +231,7 @@ class Site(WrappingFactory):
         return False
 
     def left(self, connection: _Connection) -> None:
-        """A connection has ended."""
+        """Update the connection counts after a connection has closed."""
         self._by_address[connection.host] -= 1
         if not self._by_address[connection.host]:
             del self._by_address[connection.host]
@@ -239,9 +240,9 @@ class Site(WrappingFactory):
             gone.callback(None)
 
     async def stop(self) -> None:
-        """Answer what is in hand, then close every connection.
+        """Finish the requests in flight, then close every HTTP connection.
 
-        The port is closed before. WebSockets say goodbye themselves.
+        The caller must have stopped listening. WebSockets are closed separately.
         """
         self.monitors.stopping = True
         for connection in self._http():
@@ -256,7 +257,7 @@ class Site(WrappingFactory):
             connection.abortConnection()
 
     def _http(self) -> list[Any]:
-        """The connections that no WebSocket has taken over."""
+        """Return the connections that have not been upgraded to WebSockets."""
         return [
             connection
             for connection in self.protocols

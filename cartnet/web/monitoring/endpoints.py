@@ -1,4 +1,4 @@
-"""What monitors ask for: whether the process lives, may be used, and how it fares."""
+"""The liveness, readiness and metrics endpoints."""
 
 from __future__ import annotations
 
@@ -30,16 +30,16 @@ _SILENCES: Final[dict[Silence, str]] = {
 
 
 class Reporter(Protocol):
-    """Who knows the cluster (:class:`cartnet.web.monitoring.observer.Observer`)."""
+    """The interface of ``ClusterObserver`` that the endpoints use."""
 
     def report(self) -> Awaitable[ClusterReport]: ...
 
 
 class Monitors:
-    """Answers ``/healthz``, ``/readyz`` and ``/metrics``.
+    """The handlers of ``/healthz``, ``/readyz`` and ``/metrics``.
 
-    :ivar stopping: the process ends: it is not ready any more.
-    :ivar metrics_token: opens ``/metrics`` to other machines.
+    :ivar stopping: the process is shutting down, so ``/readyz`` fails.
+    :ivar metrics_token: the token that lets other machines read ``/metrics``.
     """
 
     def __init__(
@@ -85,11 +85,11 @@ class Monitors:
 
 
 def _is_here(request: HttpRequest) -> bool:
-    """Whether a program of this machine asks, by itself.
+    """Return whether the request comes directly from a program on this machine.
 
-    A browser of this machine connects from loopback, too, for a page of any site that
-    gives a name of its own this machine's address: the Host has that name. So does a
-    proxy, for visitors from anywhere.
+    A loopback address is not enough. A local browser uses one for any site whose name
+    resolves to this machine (DNS rebinding), which the ``Host`` header reveals. A local
+    proxy uses one for remote visitors.
     """
     return (
         is_loopback(Visitor(request).address)

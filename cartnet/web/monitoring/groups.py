@@ -1,4 +1,4 @@
-"""What the replicas of a group say, put together: leader, quorum, pace and digests."""
+"""Summarises replica statuses per group: leader, quorum, write rate and digests."""
 
 from __future__ import annotations
 
@@ -21,25 +21,25 @@ if TYPE_CHECKING:
 
 
 class Groups:
-    """Puts groups together, look after look."""
+    """Builds group reports from successive polls of the replicas."""
 
     def __init__(self, groups: Iterable[Group]) -> None:
         groups = [*groups]
         self._groups = [(group, _Pace(), _Equality()) for group in groups]
-        # Where a database has the objects only balancers are left, each enough alone.
+        # With PostgreSQL there are only balancers, and one is enough for a quorum.
         self._alone = all(group.kind == "balancer" for group in groups)
 
     def renew(self, topology: Topology) -> None:
-        """Go by the members that the groups have there."""
+        """Update each group's members from ``topology``."""
         self._groups = [
             (topology.group(group.name), pace, equality)
             for group, pace, equality in self._groups
         ]
 
     def look(self, statuses: Iterable[Status], now: float) -> tuple[GroupReport, ...]:
-        """Put the groups together that have these replicas.
+        """Return a report for each group, given the statuses of all replicas.
 
-        :param now: by any clock, in seconds.
+        :param now: the time in seconds, on a clock that is the same for every call.
         """
         members: dict[str, list[Status]] = {}
         for status in statuses:
@@ -69,7 +69,7 @@ def _put_together(
     leader = next((each for each in alive if each.role == "leader"), None)
     name, term = _office(statuses, alive, leader)
     commit = max([status.commit for status in alive], default=pace.last)
-    # No majority counts a learner's file.
+    # Learners do not count towards the majority.
     counting = sum(one.role != "learner" and one.name in group.voters for one in alive)
     digests, digest_index = equality.look(alive, majority)
     version = _version(alive)
@@ -99,8 +99,12 @@ def _put_together(
 def _silence(
     alive: Sequence[Status], leader: Status | None, name: str | None
 ) -> Silence | None:
-    """Why calls are not answered here; ``name`` leads, as far as is known."""
-    # Who leads knows best; a member may yet have to hear that its group goes on.
+    """Return why the group cannot serve this console's calls, or None if it can.
+
+    :param name: the leader's name, even if it is known only from other replicas.
+    """
+    # Prefer the leader's status: a follower may not know yet that the group has
+    # resumed.
     if any(each.stopped is not None for each in ([leader] if leader else alive)):
         return "stopped"
     if leader is not None:
@@ -109,8 +113,8 @@ def _silence(
 
 
 def _version(alive: Sequence[Status]) -> int | None:
-    """What the group speaks: who is behind in its log has yet to come to that."""
-    # A file that does not count says nothing of what the group has decided.
+    """Return the group's format version: the highest that a voter has reached."""
+    # A learner's file may not reflect what the group has decided.
     told = [each.version for each in alive if each.role != "learner"]
     return max(told, default=None)
 
@@ -118,8 +122,9 @@ def _version(alive: Sequence[Status]) -> int | None:
 def _awaited(
     group: Group, alive: Sequence[Status], leader: Status | None
 ) -> dict[str, str]:
-    """Who keeps the group from a later version: by the leader's word, and their own."""
-    # A leader of an older release does not know that there is a later version.
+    """Return the members that block an upgrade, each with the reason."""
+    # Also check each member's own status, because a leader running an older release
+    # does not know that a later version exists.
     awaited = {
         each.name: f"speaks version {each.speaks}"
         for each in alive
@@ -133,13 +138,13 @@ def _awaited(
 def _office(
     statuses: Sequence[Status], alive: Sequence[Status], leader: Status | None
 ) -> tuple[str | None, int]:
-    """Who leads, and in which term: by the word of others, too."""
+    """Return the leader and term, using followers' statuses if necessary."""
     if leader is not None:
         return leader.name, leader.term
     unreachable = [each.name for each in statuses if each.state == "unreachable"]
     hearing = [each for each in alive if each.leader in unreachable]
     if hearing:
-        # There is one, only that this console cannot reach it.
+        # The group has a leader, but this console cannot reach it.
         latest = max(hearing, key=lambda each: each.term)
         return latest.leader, latest.term
     return None, max([each.term for each in alive], default=0)
@@ -154,9 +159,9 @@ def _quorum(alive: int, majority: int, members: int) -> Quorum:
 def replica_reports(
     statuses: Iterable[Status], groups: Iterable[GroupReport], here: Sequence[str]
 ) -> tuple[ReplicaReport, ...]:
-    """Add to each replica's status what it takes the others to know.
+    """Extend each replica's status with its lag behind its group.
 
-    :param here: which of them run in this process.
+    :param here: the names of the replicas that run in this process.
     """
     commits = {group.name: group.commit for group in groups}
     return tuple(
@@ -164,7 +169,7 @@ def replica_reports(
             **{name: getattr(status, name) for name in status.__struct_fields__},
             lag=max(0, commits[status.group] - status.applied)
             if status.state == "alive"
-            # Across a gap indexes count no entries.
+            # A larger difference is a jump in log indexes, not a number of entries.
             and commits[status.group] - status.applied < REVISIONS_BEHIND_MAX
             else None,
             here=status.name in here,
@@ -190,9 +195,9 @@ def reasons_not_ready(replicas: Sequence[ReplicaReport]) -> tuple[str, ...]:
 
 
 class _Pace:
-    """How fast a commit index grows.
+    """Measures how fast a commit index grows.
 
-    :ivar last: the last one seen.
+    :ivar last: the most recent commit index.
     """
 
     def __init__(self) -> None:
@@ -200,9 +205,10 @@ class _Pace:
         self._seen: deque[tuple[float, int]] = deque()
 
     def look(self, commit: int, now: float) -> float:
-        """Say how many entries a second it has lately grown by."""
+        """Record a commit index and return the recent rate in entries per second."""
         if not self.last or not 0 <= commit - self.last < REVISIONS_BEHIND_MAX:
-            # The first, another majority's, or of a group begun anew or behind a gap.
+            # Restart the measurement on the first sample, or if the index went back or
+            # jumped (after a recovery or restore, for example).
             self._seen.clear()
         self.last = commit
         seen = self._seen
@@ -215,17 +221,18 @@ class _Pace:
 
 
 class _Equality:
-    """Whether those alive hold equal tables (S4): as far as their digests tell."""
+    """Compares the table digests of a group's live replicas (S4)."""
 
     def __init__(self) -> None:
-        # Of each replica: since when it runs, its newest digests by index.
+        # For each replica: its uptime, and its most recent digests by log index.
         self._seen: dict[str, tuple[float, dict[int, str]]] = {}
 
     def look(self, alive: Sequence[Status], majority: int) -> tuple[Digests, int]:
-        """Compare what was recorded at equal indexes.
+        """Compare digests taken at the same index; return the result and that index.
 
-        ``equal`` takes a majority, ``differ`` any two. What a replica has recorded
-        counts until it dies: it may come back with other tables.
+        ``equal`` requires a majority to agree, and ``differ`` any two replicas to
+        disagree. A replica's digests are dropped when it dies, because it may restart
+        with different tables.
         """
         former, self._seen = self._seen, {}
         for status in alive:

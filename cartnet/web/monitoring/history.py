@@ -1,6 +1,6 @@
-"""What charts and timeline have shown, kept in files of bounded size.
+"""Stores chart samples and timeline events in files of bounded size.
 
-Each is lines of JSON that are only appended: one that a crash has cut is skipped.
+The files are append-only JSON lines. A line truncated by a crash is skipped on reading.
 """
 
 from __future__ import annotations
@@ -35,14 +35,14 @@ T = TypeVar("T")
 
 
 class History:
-    """One console's past."""
+    """The stored charts and timeline of one console."""
 
     def __init__(
         self, folder: Path, name: str, stock: Callable[[], Mapping[str, int]]
     ) -> None:
-        """
-        :param name: tells this console from others with the same folder.
-        :param stock: gives that of all items now, by id.
+        """:param name: distinguishes this console's files from others in the same
+            folder.
+        :param stock: returns the current stock of all items, by id.
         :raises OSError: a file cannot be opened.
         """
         self._samples = LogFile(
@@ -57,9 +57,9 @@ class History:
         self._began = self._looked_at = float("-inf")
 
     def looked(self, report: ClusterReport) -> None:
-        """Take in how the cluster is; the looks of a minute become one sample."""
+        """Record a report. The reports of one minute are merged into one sample."""
         if not 0 <= report.at - self._looked_at < HISTORY_SAMPLE_SECONDS:
-            # The first look, or the clock was set: the time between is unknown.
+            # This is the first report, or the clock jumped. Start a new sample.
             self._write_sample()
             self._began = report.at
         self._looked_at = report.at
@@ -68,12 +68,12 @@ class History:
             self._write_sample()
 
     def happened(self, event: Event) -> None:
-        """Keep an event, in place of what was known of it."""
-        if not self._closed:  # What an operator has begun may end after the console.
+        """Store an event. It supersedes any earlier record with the same id."""
+        if not self._closed:  # An operator's action may finish after shutdown.
             _append(self._events, event)
 
     def close(self) -> None:
-        """Keep the minute that has begun; nothing may be taken in after."""
+        """Write the unfinished sample and close the files."""
         self._write_sample()
         self._closed = True
         self._samples.close()
@@ -89,7 +89,7 @@ class History:
         return [found[each] for each in sorted(found)]
 
     def read(self, now: float, seconds: int) -> Past:
-        """Read the ``seconds`` before ``now``; any thread may."""
+        """Read the history of the ``seconds`` before ``now``. This is thread-safe."""
         since, step = now - seconds, seconds / HISTORY_SAMPLES_MAX
         newest = _newest_first(self._samples, Sample)
         within = takewhile(lambda each: each.until > since, newest)
@@ -133,7 +133,7 @@ def _values(report: ClusterReport) -> dict[str, float]:
 
 
 def _merged(looks: Iterable[Mapping[str, float]]) -> dict[str, float]:
-    """The mean of each value; of those that tell of the worst, the worst."""
+    """Average each series, except p99 latency and lag, which take the maximum."""
     seen = defaultdict(list)
     for look in looks:
         for name, value in look.items():
@@ -145,7 +145,7 @@ def _merged(looks: Iterable[Mapping[str, float]]) -> dict[str, float]:
 
 
 def _append(file: LogFile, record: msgspec.Struct) -> None:
-    # A line begins with its break, so that one that was cut spoils no other.
+    # Write the newline first, so that a truncated line cannot corrupt the next one.
     file.write(f"\n{msgspec.json.encode(record).decode()}")
 
 

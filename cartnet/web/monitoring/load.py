@@ -1,4 +1,4 @@
-"""What this console has to do: calls a second, how long they take, how many watch."""
+"""Measures this console's call rate, latency and number of WebSockets."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ if TYPE_CHECKING:
 FAULTS: Final[frozenset[str]] = frozenset(
     {"unavailable", "overloaded", "timeout", "internal"}
 )
-"""Codes of errors that no caller could have avoided."""
+"""The error codes that are the server's fault rather than the caller's."""
 
 _DELAYS_SHOWN: Final = 20
-"""So many last looks at the event loop tell how late it is."""
+"""The number of recent measurements from which the event loop's delay is taken."""
 
 
 class Load:
-    """Counts what the console answers, and how late its event loop is.
+    """Tracks the console's calls and the delay of its event loop.
 
-    :ivar websockets: how many WebSockets are open.
+    :ivar websockets: the number of open WebSockets.
     """
 
     def __init__(self, clock: IReactorTime) -> None:
@@ -38,18 +38,18 @@ class Load:
         self._look: IDelayedCall | None = None
 
     def start(self) -> None:
-        """Look how late the event loop is, from now on."""
+        """Start measuring the event loop's delay."""
         due = self._clock.seconds() + LOOP_DELAY_SECONDS
         self._look = self._clock.callLater(LOOP_DELAY_SECONDS, self._looked, due)
 
     def stop(self) -> None:
-        """Look no more."""
+        """Stop measuring the event loop's delay."""
         if self._look is not None:
             self._look.cancel()
             self._look = None
 
     def answered(self, seconds: float, error: Code | None) -> None:
-        """A call was answered after ``seconds``: well, or with an error's code."""
+        """Record a call that took ``seconds``. ``error`` is None if it succeeded."""
         now = self._clock.seconds()
         self._answered.add(now, seconds)
         if error in FAULTS:
@@ -63,7 +63,7 @@ class Load:
 
     @property
     def loop_delay(self) -> float:
-        """The longest, in seconds, that a due timer has waited lately."""
+        """The longest recent delay of a due timer, in seconds."""
         return max(self._delays)
 
     def report(self) -> LoadReport:

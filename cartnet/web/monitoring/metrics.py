@@ -1,4 +1,4 @@
-"""What Prometheus collects: counted here, or read off a report of the cluster."""
+"""Prometheus metrics: request counters, and gauges taken from a cluster report."""
 
 from __future__ import annotations
 
@@ -27,7 +27,9 @@ if TYPE_CHECKING:
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 OTHER: Final = "other"
-"""A label for what strangers name: their words would be labels without end."""
+"""The label for unknown routes, methods and calls, which keeps label cardinality
+bounded.
+"""
 
 _METHODS: Final = frozenset({"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"})
 _SECONDS: Final = (
@@ -37,10 +39,10 @@ _SECONDS: Final = (
 
 
 class Meters:
-    """Counts requests and calls."""
+    """Counts HTTP requests and calls, and renders all metrics."""
 
     def __init__(self) -> None:
-        disable_created_metrics()  # They are half of the output, and of no use.
+        disable_created_metrics()  # The _created series would double the output.
         self._registry = registry = CollectorRegistry()
         ProcessCollector(registry=registry)
         self._requests = Counter(
@@ -78,24 +80,25 @@ class Meters:
         self._counted: Collection[int] = ()
 
     def requested(self, route: str, method: str, status: int, seconds: float) -> None:
-        """An HTTP request was answered; ``route`` is a route's path."""
+        """Record a finished HTTP request. ``route`` is its path pattern."""
         method = method if method in _METHODS else OTHER
         self._requests.labels(route, method, str(status)).inc()
         self._request_seconds.labels(route, method).observe(seconds)
 
     def answered(self, call: str, seconds: float, code: Code | None) -> None:
-        """A call was answered: well, or with an error's code."""
+        """Record a finished call. ``code`` is None if it succeeded."""
         known = call if call in CALLS or call in CONSOLE_CALLS else OTHER
         self._calls.labels(known, code or "ok").inc()
         self._call_seconds.labels(known).observe(seconds)
 
     def exposition(self, report: ClusterReport) -> bytes:
-        """Everything, in Prometheus' text format."""
+        """Render all metrics in Prometheus' text format."""
         elections = {each.id: each for each in report.timeline if each.kind == "leader"}
         for event in elections.values():
             if event.id not in self._counted:
                 self._elections.labels(event.group).inc()
-        # By id, since an older event may turn out to be one; the timeline is bounded.
+        # Track ids rather than a position, because an older event can later become an
+        # election. The timeline's size bounds this set.
         self._counted = elections.keys()
         of_report = CollectorRegistry()
         of_report.register(_Reported(report))
@@ -103,7 +106,7 @@ class Meters:
 
 
 class _Reported:
-    """The gauges that a report of the cluster fills."""
+    """A Prometheus collector for the gauges derived from a cluster report."""
 
     def __init__(self, report: ClusterReport) -> None:
         self._report = report

@@ -1,4 +1,4 @@
-"""Watches the cluster: looks at all replicas, again and again, and tells watchers."""
+"""Polls all replicas and sends cluster reports to subscribers."""
 
 from __future__ import annotations
 
@@ -38,10 +38,10 @@ _encode = msgspec.json.Encoder().encode
 
 
 class Observer:
-    """Knows how the cluster is, and what has happened to it.
+    """Maintains the current cluster report and the timeline.
 
-    Each look asks the replicas one by one: whoever is slow to say how it is is shown as
-    it was, and is not asked again before it has answered.
+    Each poll queries the replicas independently. A slow replica keeps its previous
+    status in the report, and is not queried again until it has responded.
     """
 
     def __init__(
@@ -54,7 +54,9 @@ class Observer:
         looked: Callable[[ClusterReport], None] = lambda _: None,
         health: ProcessHealth | None = None,
     ) -> None:
-        """:param health: of this process, which may have no replica to report it."""
+        """:param health: this process's own health, needed because it may run no
+        replica.
+        """
         self._health = health
         self._looked = looked
         self._cluster = cluster
@@ -68,10 +70,10 @@ class Observer:
         self._timeline = timeline or Timeline(seams.wall)
         self._light = ConservationLight(cluster.inventory, seams.clock, logger)
         self._known: dict[str, Status] = {}
-        # In the order in which they came; dicts, since sets have none.
+        # Dicts serve as insertion-ordered sets.
         self._asked: dict[str, None] = {}
         self._watchers: dict[_Watcher, None] = {}
-        # Those who wait for the next look to end, and for the one in hand.
+        # Callers waiting for the next poll, and callers waiting for the current one.
         self._waiting: list[Deferred[None]] = []
         self._served: list[Deferred[None]] = []
         self._again = False
@@ -82,11 +84,11 @@ class Observer:
         self._stopped = False
 
     def start(self) -> None:
-        """Look, from now on."""
+        """Start polling."""
         self._look()
 
     def stop(self) -> None:
-        """Look no more; nothing is sent any more."""
+        """Stop polling, drop the subscribers and fail the waiting callers."""
         self._stopped = True
         for timer in (self._next_look, self._patience):
             if timer is not None and timer.active():
@@ -98,9 +100,9 @@ class Observer:
             each.errback(Refused("unavailable", "this console is stopping"))
 
     async def report(self) -> ClusterReport:
-        """How the cluster is now, with the newest part of its timeline.
+        """Return a current report with the most recent timeline events.
 
-        :raises Refused: ``unavailable``.
+        :raises Refused: ``unavailable`` if the console is stopping.
         """
         await self._light.renewed()
         if self._clock.seconds() - self._looked_at >= OBSERVE_SECONDS:
@@ -113,13 +115,13 @@ class Observer:
     def noted(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Put on the timeline what the user ``by`` has done, and show it at once."""
+        """Record an action of the user ``by`` on the timeline, and poll at once."""
         self._timeline.noted(kind, group, replica, text, by)
         self._looked_at = float("-inf")
         self._look_soon()
 
     def subscribe(self, sink: Sink) -> _Watcher:
-        """Send it reports from now on."""
+        """Start sending reports to ``sink``."""
         watcher = _Watcher(self, sink)
         if not self._stopped:
             self._watchers[watcher] = None
@@ -127,11 +129,11 @@ class Observer:
         return watcher
 
     def unsubscribe(self, watcher: _Watcher) -> None:
-        """Send it nothing more."""
+        """Stop sending reports to a subscriber."""
         self._watchers.pop(watcher, None)
 
     def send(self, watchers: Sequence[_Watcher]) -> None:
-        """Send those that keep up the last report; the others get a later one."""
+        """Send the latest report to the writable subscribers. Slow ones skip it."""
         if self._report is None:
             return
         events: dict[int, bytes] = {}
@@ -145,17 +147,17 @@ class Observer:
             watcher.position = self._timeline.position
             watcher.sink.send(event)
 
-    # --- Looks -----------------------------------------------------------------------
+    # --- Polling ---
 
     def _look_soon(self) -> None:
-        """Look now, or right after the look in hand, which may be from before."""
+        """Poll now, or right after the current poll, whose results may be outdated."""
         if self._patience is not None:
             self._again = True
         elif not self._stopped:
             self._look()
 
     def _look(self) -> None:
-        """Ask everybody who does not owe an answer already."""
+        """Request the status of every replica that has no request outstanding."""
         watched = bool(self._watchers)
         if self._next_look is not None and self._next_look.active():
             self._next_look.cancel()
@@ -195,7 +197,7 @@ class Observer:
             self._seen()
 
     def _seen(self) -> None:
-        """All have said how they are, or have had their time: put it together."""
+        """Publish a report once all replicas have responded or timed out."""
         self._patience = None
         if self._stopped:
             return
@@ -249,22 +251,22 @@ class Observer:
         )
 
     def _since(self, position: int) -> ClusterReport:
-        """The last report as whoever was at ``position`` gets it."""
+        """Return the latest report with only the timeline events after ``position``."""
         assert self._report is not None, "there was a look"
         inventory = self._cluster.topology.inventory.name
         leaders = {group.name: group.leader for group in self._report.groups}
         return msgspec.structs.replace(
             self._report,
-            # Without a leader nobody vouches for what was last heard.
+            # Without an inventory leader, the last result may be outdated.
             conservation=self._light.last if leaders.get(inventory) else Conservation(),
             timeline=self._timeline.since(position),
         )
 
 
 class _Watcher:
-    """One watcher: its subscription.
+    """One subscription to cluster reports.
 
-    :ivar position: in the timeline, of what it has been sent.
+    :ivar position: the timeline position up to which events have been sent.
     """
 
     def __init__(self, observer: Observer, sink: Sink) -> None:
@@ -273,9 +275,9 @@ class _Watcher:
         self._observer = observer
 
     def wake(self) -> None:
-        """The sink is writable again: send what has been merged meanwhile."""
+        """Send the latest report now that the sink is writable again."""
         self._observer.send([self])
 
     def cancel(self) -> None:
-        """Nothing is sent after this."""
+        """End the subscription."""
         self._observer.unsubscribe(self)

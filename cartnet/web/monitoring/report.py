@@ -1,4 +1,4 @@
-"""What the operator's page shows: the cluster at one moment."""
+"""The structs of a cluster report, which the operator's page displays."""
 
 from __future__ import annotations
 
@@ -29,27 +29,28 @@ EventKind = Literal[
 
 
 class GroupReport(msgspec.Struct, frozen=True):
-    """One group.
+    """The state of one group.
 
     :ivar kind: ``balancer``, ``shard`` or ``inventory``.
-    :ivar alive: how many members are alive and count, of which ``majority`` are needed.
-    :ivar quorum: ``full``: all are; ``reduced``: a majority is; ``lost``.
-    :ivar commit: the highest commit index that a member tells of.
-    :ivar writes_per_second: entries committed lately.
-    :ivar write_p50_ms: from proposing a write to its answer, at the leader, lately.
-    :ivar digests: ``equal``: a majority has told the same of its tables after
-        ``digest_index``, and nobody alive another there or elsewhere; ``differ``: two
-        have told different things, or the group has stopped for that (S4).
-    :ivar version: that it speaks (:mod:`cartnet.base.versions`); None while no member
-        that counts tells.
-    :ivar awaited: the members that keep it from the next version, each with why: to be
-        started with the new release.
-    :ivar silence: why calls to it are not answered here; None where they are. ``no
-        leader``: nobody can decide; ``out of reach``: whoever leads cannot be reached
-        from here; ``stopped``: an operator has to repair it.
-    :ivar ahead_seconds: by how much log time, which sessions and keys go by, is ahead
-        of the group's clocks.
-    :ivar learners: those of ``members`` that were added and have no vote yet.
+    :ivar alive: the number of live voters. The group needs ``majority`` of them.
+    :ivar quorum: ``full`` if all voters are alive, ``reduced`` if a majority is,
+        otherwise ``lost``.
+    :ivar commit: the highest commit index that a member reports.
+    :ivar writes_per_second: the recent rate of committed entries.
+    :ivar write_p50_ms: the leader's recent median time from proposal to reply.
+    :ivar digests: ``equal`` if a majority reported the same digest at ``digest_index``
+        and no live replicas disagree at any index. ``differ`` if two replicas disagree,
+        or the group has stopped because they did (S4).
+    :ivar version: the format version (:mod:`cartnet.base.versions`), or None if no
+        voter is alive.
+    :ivar awaited: the members that block the next format version, each with the reason.
+        They need to be restarted with the new release.
+    :ivar silence: why the group cannot serve this console's calls, or None if it can.
+        It has ``no leader``, its leader is ``out of reach`` from here, or it has
+        ``stopped`` until an operator repairs it.
+    :ivar ahead_seconds: how far log time is ahead of the members' clocks. Sessions and
+        idempotency keys expire by log time.
+    :ivar learners: the members that were added and do not vote yet.
     """
 
     name: str
@@ -74,10 +75,10 @@ class GroupReport(msgspec.Struct, frozen=True):
 
 
 class ReplicaReport(Status, frozen=True):
-    """One replica.
+    """The state of one replica.
 
-    :ivar lag: how many committed entries it has yet to apply; None where that is not
-        known.
+    :ivar lag: the number of committed entries that it has yet to apply, or None if
+        unknown.
     :ivar here: whether it runs in the console's own process.
     """
 
@@ -86,10 +87,12 @@ class ReplicaReport(Status, frozen=True):
 
 
 class Conservation(msgspec.Struct, frozen=True):
-    """Whether the stock of every item adds up (S7); None while nobody can tell.
+    """Whether the stock of every item adds up. ``conserved`` is null if unknown.
 
-    :ivar items: how many items were ever known, the removed ones included.
-    :ivar revision: the inventory's, for which this holds.
+    This is guarantee S7.
+
+    :ivar items: the number of items ever created, including removed ones.
+    :ivar revision: the inventory revision at which the check was made.
     """
 
     conserved: bool | None = None
@@ -98,10 +101,10 @@ class Conservation(msgspec.Struct, frozen=True):
 
 
 class LoadReport(msgspec.Struct, frozen=True):
-    """What this console had to do lately.
+    """The recent load on this console.
 
-    :ivar errors_per_second: calls that failed for a reason that lies with us.
-    :ivar loop_delay_ms: the longest that a due timer had to wait for its turn.
+    :ivar errors_per_second: the rate of calls that failed through the server's fault.
+    :ivar loop_delay_ms: the longest recent delay of a due timer.
     """
 
     requests_per_second: float = 0.0
@@ -113,14 +116,14 @@ class LoadReport(msgspec.Struct, frozen=True):
 
 
 class BackupReport(msgspec.Struct, frozen=True):
-    """The scheduled backups of all hosts that answer.
+    """The state of scheduled backups on all reachable hosts.
 
     :ivar last_good_at: when the newest good backup was made, in Unix seconds. It and
         the next three fields are None if there is none.
     :ivar last_good_by: a replica on the host that has the file, or ``console``.
     :ivar overdue: there is no good backup, or the next one is late.
     :ivar failures: why the last attempt failed, for each host where it did.
-    :ivar warnings: about files that are not good backups of this shop.
+    :ivar warnings: messages about files that are not good backups of this shop.
     """
 
     last_good_at: float | None
@@ -133,12 +136,12 @@ class BackupReport(msgspec.Struct, frozen=True):
 
 
 class Event(msgspec.Struct, frozen=True):
-    """Something that has happened to the cluster.
+    """One event on the cluster's timeline.
 
-    :ivar id: counts the console's events from 1.
-    :ivar at: when it was noticed, in Unix seconds.
-    :ivar text: one line for a person.
-    :ivar by: the user that has had it done, where one has.
+    :ivar id: a sequence number for this console's events, starting at 1.
+    :ivar at: when the event was observed, in Unix seconds.
+    :ivar text: a one-line, human-readable description.
+    :ivar by: the user who caused the event, if any.
     """
 
     id: int
@@ -152,15 +155,16 @@ class Event(msgspec.Struct, frozen=True):
 
 
 class ClusterReport(msgspec.Struct, frozen=True):
-    """The cluster.
+    """The state of the whole cluster at one moment.
 
-    :ivar at: of when this is, in Unix seconds.
-    :ivar chaos: whether replicas may be paused and isolated here.
-    :ivar timeline: oldest first; in a watcher's later reports only what is new to it,
-        where an event that it has had may come again, as more is known of it.
-    :ivar not_ready: why this console should get no traffic, apart from silent groups.
-    :ivar backups: None if no process that answers makes scheduled backups.
-    :ivar certificates: of all processes that answer, the first to expire first.
+    :ivar at: the time of the report, in Unix seconds.
+    :ivar chaos: whether this console may pause and isolate replicas.
+    :ivar timeline: events, oldest first. A subscriber's later reports contain only new
+        events and updated ones, which keep their id.
+    :ivar not_ready: the reasons, other than unavailable groups, why this console should
+        get no traffic.
+    :ivar backups: None if no reachable process makes scheduled backups.
+    :ivar certificates: the certificates of all reachable processes, ordered by expiry.
     """
 
     at: float
@@ -177,11 +181,12 @@ class ClusterReport(msgspec.Struct, frozen=True):
 
 
 class Sample(msgspec.Struct, frozen=True):
-    """How the cluster was from ``at`` to ``until``, in Unix seconds.
+    """The chart values for the period from ``at`` to ``until``, in Unix seconds.
 
-    :ivar values: ``requests``, ``errors``, ``p50``, ``p99``, and of each group such as
-        ``writes s1`` and ``lag s1``; what was not known is missing.
-    :ivar stock: at its end: of the items with the least, by id, and of all under "".
+    :ivar values: ``requests``, ``errors``, ``p50``, ``p99``, and per-group series such
+        as ``writes s1`` and ``lag s1``. Unknown values are omitted.
+    :ivar stock: the stock at the end of the period, by id, for the items with the
+        lowest stock. The key "" holds the total of all items.
     """
 
     at: float
@@ -191,7 +196,7 @@ class Sample(msgspec.Struct, frozen=True):
 
 
 class Past(msgspec.Struct, frozen=True):
-    """What a console has kept of some time, oldest first."""
+    """A console's stored samples and events for a period, oldest first."""
 
     samples: list[Sample]
     timeline: list[Event]

@@ -1,4 +1,4 @@
-"""The light that says whether stock is conserved (S7): the inventory's word."""
+"""Polls the inventory's check that stock is conserved (S7)."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ if TYPE_CHECKING:
 
 
 class ConservationLight:
-    """Asks now and then, one question at a time, and remembers the answer.
+    """Caches the conservation result and keeps at most one request in flight.
 
-    :ivar last: the last answer; unknown where there was none.
+    :ivar last: the latest result. Its ``conserved`` is None if the request failed.
     """
 
     def __init__(
@@ -36,7 +36,7 @@ class ConservationLight:
         self._waiting: list[defer.Deferred[None]] = []
 
     def ask(self) -> None:
-        """Ask, unless the last answer is new or still to come."""
+        """Request a new result, unless one is pending or was requested recently."""
         now = self._clock.seconds()
         if self._asking or now - self._asked_at < CONSERVATION_SECONDS:
             return
@@ -49,7 +49,7 @@ class ConservationLight:
         asking.addCallback(self._answered)
 
     async def renewed(self) -> None:
-        """Ask, and wait a little while for the answer."""
+        """Refresh the result if it is due, and wait briefly for the response."""
         self.ask()
         if self._asking:
             answered: defer.Deferred[None] = defer.Deferred()

@@ -1,4 +1,4 @@
-"""What has happened to the cluster: out of what differs from one look to the next."""
+"""Derives the cluster's timeline from the differences between successive polls."""
 
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ _SEEN_AS: Final[Mapping[EventKind, EventKind]] = {
     "healed": "recovered",
     "transferred": "leader",
 }
-"""What an operator does, and how that looks where it looks otherwise."""
+"""Maps an operator's action to the event that polling observes, where the two differ.
+"""
 
 _BECAME: Final[Mapping[State, tuple[EventKind, str]]] = {
     "dead": ("died", "died"),
@@ -36,16 +37,17 @@ _AGAIN: Final[Mapping[State, tuple[EventKind, str]]] = {
     "paused": ("resumed", "goes on"),
     "unreachable": ("recovered", "can be reached again"),
 }
-"""What a replica has become, and what one has that is alive again."""
+"""The event kind and text for a replica that comes back to life, by its previous state.
+"""
 
 
 class Timeline:
-    """The newest events, oldest first, for watchers that have seen some of them.
+    """The cluster's most recent events, oldest first.
 
-    An event of which more becomes known (who has had it done) is sent again as it is
-    now, under its id.
+    Subscribers track their progress with a position. When an event is updated, for
+    example with the user who caused it, it is sent again under the same id.
 
-    :ivar position: of whoever has seen all of them.
+    :ivar position: the position of a subscriber who has received everything.
     """
 
     def __init__(
@@ -54,10 +56,9 @@ class Timeline:
         kept: Sequence[Event] = (),
         happened: Callable[[Event], None] = lambda _: None,
     ) -> None:
-        """
-        :param wall: gives the time, in Unix seconds.
-        :param kept: the events of earlier starts, oldest first.
-        :param happened: told of each event, and again when more is known of it.
+        """:param wall: returns the time in Unix seconds.
+        :param stored_events: the events from before this start, oldest first.
+        :param on_event: called with each new or updated event.
         """
         self.position = self._last_id = kept[-1].id if kept else 0
         self._wall = wall
@@ -70,23 +71,24 @@ class Timeline:
         self._offices: dict[str, tuple[str | None, int]] = {}
         self._versions: dict[str, int] = {}
         self._seats: dict[str, Seats] = {}
-        # What an operator has done and nobody has seen yet: the event, by replica.
+        # Operator actions whose effect no poll has observed yet, by replica and
+        # expected event kind.
         self._unseen: dict[tuple[str | None, EventKind], Event] = {}
 
     def since(self, position: int) -> tuple[Event, ...]:
-        """What whoever was at ``position`` has not seen; of old events but the newest.
+        """Return the events that were added or updated after ``position``.
 
-        A watcher begins at 0.
+        A new subscriber passes 0, and gets only the most recent events.
         """
         events = [event for at, event in self._events.values() if at > position]
         return tuple(events if position else events[-TIMELINE_SHOWN_FIRST:])
 
-    # --- Seen ------------------------------------------------------------------------
+    # --- Observed changes ---
 
     def look(self, statuses: Iterable[Status], groups: Iterable[GroupReport]) -> None:
-        """Note what differs from the last look.
+        """Add events for the changes since the previous poll.
 
-        Of what is looked at for the first time there is nothing to tell.
+        A replica or group that is seen for the first time produces no event.
         """
         for status in statuses:
             before = self._before.get(status.name)
@@ -102,7 +104,7 @@ class Timeline:
             self._version(group)
 
     def seated(self, group: str, now: Seats) -> None:
-        """Note who has come and gone by a group's log, whatever the file has."""
+        """Add events for membership changes in a group's log."""
         before, self._seats[group] = self._seats.get(group, now), now
         for name in before.members | now.members:
             if name not in now.members:
@@ -115,7 +117,7 @@ class Timeline:
 
     def _compare(self, before: Status, now: Status) -> None:
         if now.state == before.state:
-            # Nobody looked while it was dead.
+            # It may have died and restarted between two polls.
             restarted = now.uptime_seconds < before.uptime_seconds
             if now.state == "alive" and restarted:
                 self._seen("started", now.group, now.name, "was started again", 0)
@@ -125,7 +127,8 @@ class Timeline:
 
     def _office(self, group: GroupReport, before: str | None, term: int) -> None:
         if (group.term if group.leader else term) == 0:
-            # Who leads without a term does so while a database answers.
+            # Term 0 means PostgreSQL, where a gateway counts as leader while the
+            # database responds.
             self._database(group, before)
         elif group.leader is None:
             text = f"{group.name} has no leader"
@@ -143,8 +146,8 @@ class Timeline:
             self._add("unreachable", group.name, None, 0, text)
 
     def _version(self, group: GroupReport) -> None:
-        # Without a leader those may tell that are behind, or that have yet to form a
-        # group, whose first leader raises it at once.
+        # Wait for a leader. Until then, the reporting replicas may be lagging, or may
+        # be about to bootstrap a group whose first leader upgrades it at once.
         if group.leader is None or group.version is None:
             return
         before = self._versions.get(group.name, group.version)
@@ -162,12 +165,12 @@ class Timeline:
         elif kind == "leader":
             self._change(done, kind=kind, term=term, text=_led(done.text, group, term))
 
-    # --- Done ------------------------------------------------------------------------
+    # --- Operator actions ---
 
     def noted(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Note what a user has done, together with what was or will be seen of it."""
+        """Record a user's action, merging it with the event that polling observes."""
         seen_as = _SEEN_AS.get(kind, kind)
         seen = self._newest(seen_as, replica)
         if seen is None:
@@ -179,7 +182,7 @@ class Timeline:
             self._change(seen, kind=kind, text=text, by=by)
 
     def _newest(self, kind: EventKind, replica: str | None) -> Event | None:
-        """The newest event of the kind, if it is new and nobody's yet."""
+        """Return the newest matching event, if it is recent and has no user yet."""
         for _, event in reversed(self._events.values()):
             if self._wall() - event.at > DONE_SECONDS_MAX:
                 return None
@@ -187,7 +190,7 @@ class Timeline:
                 return event if event.by is None else None
         return None
 
-    # --- Kept ------------------------------------------------------------------------
+    # --- Storage ---
 
     def _add(
         self,

@@ -1,4 +1,4 @@
-"""Merges what all processes report about their backups and certificates."""
+"""Merges the backup and certificate statuses that all processes report."""
 
 from __future__ import annotations
 
@@ -12,7 +12,9 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.status import BackupStatus, CertificateStatus
 
 BACKUP_GRACE_SECONDS: Final = 3600
-"""How long after it is due a backup counts as overdue, since making one takes time."""
+"""A backup counts as overdue only this long after it is due, since making one takes
+time.
+"""
 
 
 def merge_backups(
@@ -20,8 +22,9 @@ def merge_backups(
 ) -> BackupReport | None:
     """Return the newest good backup of any host, and every host's problems.
 
-    :param reported: pairs of who reports, a replica or ``console``, and their status.
-    :param now: in Unix seconds.
+    :param reported: pairs of a reporter's name (a replica or ``console``) and its
+        status.
+    :param now: the time in Unix seconds.
     """
     # The replicas of one process all report the same: name only the first.
     reporters: dict[BackupStatus, str] = {}

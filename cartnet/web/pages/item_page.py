@@ -1,4 +1,4 @@
-"""An item's page as messengers see it: it has a title before any script runs."""
+"""Serves an item's page with a title and Open Graph tags for link previews."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ if TYPE_CHECKING:
     from cartnet.web.pages.static_files import Pages
 
 DESCRIPTION_CHARACTERS_SHOWN = 200
-"""Of a longer one, what a preview shows."""
+"""Longer descriptions are truncated to this length in a preview."""
 
 
 class ItemPage:
-    """Serves the shop's page with what it is about in its head."""
+    """Serves the shop's page with an item's details in its ``<head>``."""
 
     def __init__(self, calls: Calls, pages: Pages, shop: Shop) -> None:
         self._calls = calls
@@ -35,7 +35,9 @@ class ItemPage:
     async def answer(
         self, request: HttpRequest, in_path: Mapping[str, str]
     ) -> tuple[int, dict[str, str], bytes]:
-        """Status, headers and body; of an unknown item the page says so itself."""
+        """Return the status, headers and body. An unknown item gets the page with a
+        404.
+        """
         item, status = await self._find(request, unquote(in_path["item"])), 200
         if item is None:
             status, item = 404, {}
@@ -54,7 +56,7 @@ class ItemPage:
         except Refused as refused:
             if refused.code in ("not_found", "bad_request"):
                 return None
-            return {}  # The script asks again.
+            return {}  # The page's script fetches the item again.
         found: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(answer))
         return found
 
@@ -63,7 +65,7 @@ class ItemPage:
         return f"{name} · {self._shop.name}" if name else self._shop.name
 
     def _tags(self, item: dict[str, Any], open_to_choice: bool) -> str:
-        """:param open_to_choice: of the item's sizes or colours, none is chosen yet."""
+        """:param variant_unselected: the link selects no size or colour."""
         if not item:
             return ""
         described = item.get("description") or item["name"]
@@ -73,7 +75,7 @@ class ItemPage:
             "og:site_name": self._shop.name,
             "og:description": described[:DESCRIPTION_CHARACTERS_SHOWN],
         }
-        # A preview is made elsewhere: without the shop's address nothing can be found.
+        # Other servers render previews, so these tags need the shop's absolute URL.
         if self._shop.url is not None:
             here = self._shop.url.rstrip("/")
             choice = "?choose" if open_to_choice else ""

@@ -1,7 +1,7 @@
-"""The pages and what belongs to them, read once and kept in memory.
+"""Loads the pages and their assets once and serves them from memory.
 
-Assets stand below a hash of them all, so that a browser may keep them for ever and
-never mixes those of two releases; pages name that hash and are asked for every time.
+Asset URLs contain a hash of all assets, so browsers can cache them indefinitely and
+never mix two releases. Pages refer to that hash and are revalidated on every request.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Final
 from cartnet.config.shop import Shop
 
 STATIC: Final = "/static/"
-"""Where assets are, as the pages name them."""
+"""The URL prefix of assets in the pages' source."""
 
 TYPES: Final = {
     ".css": "text/css; charset=utf-8",
@@ -33,7 +33,7 @@ TYPES: Final = {
 }
 
 SHOP: Final = "index.html"
-"""The shop's page."""
+"""The file name of the shop's page."""
 
 _TITLE: Final = re.compile(rb"<title>.*</title>")
 _FOR_EVER: Final = "public, max-age=31536000, immutable"
@@ -43,9 +43,9 @@ _GZIP_REFUSED: Final = re.compile(r";\s*q=0(\.0*)?$")
 
 @dataclass(frozen=True)
 class File:
-    """One file as it is served.
+    """One file, ready to be served.
 
-    :ivar zipped: the same in gzip, or None where that would not be smaller.
+    :ivar zipped: the gzip-compressed body, or None if that would not be smaller.
     """
 
     body: bytes
@@ -67,7 +67,7 @@ class File:
     def answer(
         self, accept_encoding: str, if_none_match: str
     ) -> tuple[int, dict[str, str], bytes]:
-        """Status, headers and body for a browser that accepts and has these."""
+        """Return the status, headers and body for a request with these headers."""
         zipped = self.zipped if _takes_gzip(accept_encoding) else None
         tag = f'"{self.tag}"' if zipped is None else f'"{self.tag}-gzip"'
         headers = {**self.headers, "ETag": tag}
@@ -80,13 +80,13 @@ class File:
 
 
 class Pages:
-    """All files of a folder: ``*.html`` at its top are pages, the rest are assets.
+    """The files of a folder: ``*.html`` files are pages, and the rest are assets.
 
     :ivar version: the hash of all assets.
     """
 
     def __init__(self, folder: Path, shop: Shop | None = None) -> None:
-        """:param shop: named in the pages, with how it writes its prices."""
+        """:param shop: supplies the shop's name and currency for the pages."""
         found = {
             path.relative_to(folder).as_posix(): path.read_bytes()
             for path in sorted(folder.rglob("*"))
@@ -110,25 +110,25 @@ class Pages:
         }
 
     def page(self, name: str) -> File | None:
-        """A page, such as ``index.html``."""
+        """Return a page, such as ``index.html``."""
         return self._pages.get(name)
 
     def titled(self, title: str, tags: str) -> File:
-        """The shop's page under another title, with more tags behind that."""
+        """Return the shop's page with a different title, followed by ``tags``."""
         head = f"<title>{escape(title)}</title>\n{tags}".encode()
         text = _TITLE.sub(lambda _: head, self._texts[SHOP], count=1)
         return File.of(SHOP, text, _ASK_FIRST)
 
     def asset(self, version: str, name: str) -> File | None:
-        """An asset of this very version, such as ``css/base.css``."""
+        """Return an asset such as ``css/base.css``, if ``version`` is current."""
         return self._assets.get(name) if version == self.version else None
 
 
 def _named(page: bytes, shop: Shop) -> bytes:
-    """Put into a page what its scripts need before they can ask for anything."""
+    """Insert the shop's name and currency, which scripts need at start-up."""
     name = escape(shop.name)
     about = f'data-shop="{name}"'
-    if shop.decimals is not None:  # Otherwise the scripts ask for them.
+    if shop.decimals is not None:  # Otherwise the scripts fetch the value.
         about += f' data-decimals="{shop.decimals}"'
     if shop.currency is not None:
         about += f' data-currency="{shop.currency}"'

@@ -1,4 +1,4 @@
-"""One WebSocket: the messages of the replica ports as text frames, for browsers."""
+"""One WebSocket, which carries the line protocol's messages as text frames."""
 
 from __future__ import annotations
 
@@ -38,16 +38,16 @@ if TYPE_CHECKING:
 TEXT_ALONE: Final = 1003
 LOGGED_OUT: Final = 4401
 IDLE: Final = 4408
-"""Why a WebSocket is closed (RFC 6455, 7.4; from 4000 on they are our own)."""
+"""WebSocket close codes (RFC 6455, 7.4). Those from 4000 up are cartnet's own."""
 
 _BOUNDS: Final = Bounds(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
 
 _OF_A_SESSION: Final = frozenset({"watch_cart", "watch_cluster"})
-"""Watches that end with the session that they were begun with."""
+"""The watches that end when the session that started them ends."""
 
 
 class Owner(Service, Protocol):
-    """Who has all sockets (:class:`cartnet.web.websocket.server.WebSockets`)."""
+    """The interface of ``WebSocketServer`` that a connection uses."""
 
     unread_bytes: int
 
@@ -63,7 +63,9 @@ class Owner(Service, Protocol):
 
 
 class _Errors:
-    """Autobahn's log: errors alone; what strangers cause is a line of our own."""
+    """A logger for Autobahn that passes only errors. Bad client input is logged
+    separately.
+    """
 
     error = Logger(namespace="autobahn").error
 
@@ -75,10 +77,12 @@ class _Errors:
 
 @implementer(IPushProducer)
 class Socket(WebSocketServerProtocol):
-    """One WebSocket (:class:`cartnet.replication.replica.request_dispatcher.Line`).
+    """One WebSocket connection.
 
-    :ivar address: the host at the other end.
-    :ivar unread_bytes: what was sent to it since it stopped to read.
+    It implements :class:`cartnet.replication.replica.request_dispatcher.Line`.
+
+    :ivar address: the client's host.
+    :ivar unread_bytes: the bytes written since the client stopped reading.
     """
 
     trusted = False
@@ -92,57 +96,60 @@ class Socket(WebSocketServerProtocol):
         self.unread_bytes = 0
         self._sockets = sockets
         self._serving = Serving(sockets, self, _BOUNDS)
-        # Messages that wait until answers are read, or there.
+        # Received messages that wait for the client to read, or for earlier requests to
+        # finish.
         self._held: deque[bytes] = deque()
         self._holding = False
         self._taking = False
         self._paused = False
         self._pinged = False
         self._unanswered_ping: bytes | None = None
-        # When the message that is still to end began, or was read on.
+        # When the incomplete message started, or when reading last resumed.
         self._begun_at: float | None = None
         self._heard_at = self._asked_at = sockets.clock.seconds()
         self._closing_since: float | None = None
 
     @property
     def _stream(self) -> Any:
-        # A stream's methods are spread over several of Twisted's interfaces.
+        # Typed as Any because the transport's methods are spread over several of
+        # Twisted's interfaces.
         return self.transport
 
     @property
     def session(self) -> str | None:
-        """Whose it is: the last login's, or the cookie's."""
+        """The session of the last login on this socket, or else the cookie's."""
         return self._serving.session
 
     @property
     def is_live(self) -> bool:
         return bool(self.state == self.STATE_OPEN)
 
-    # --- what its requests ask of it --------------------------------------------------
+    # --- Interface for the request dispatcher ---
 
     @property
     def writable(self) -> bool:
-        """Whether the other side keeps up with what is sent to it."""
+        """Whether the socket is open and the client keeps up with reading."""
         return self.is_live and not self._paused
 
     def write(self, line: bytes) -> None:
-        """Send a message; one who never reads is cut off."""
+        """Send a message. A client that falls too far behind is disconnected."""
         if self.is_live:
             self._say(line)
         if self._held:
-            # This may have been an answer that they waited for.
+            # This response may have made room for a queued request.
             self._take_held()
 
     def _say(self, line: bytes) -> None:
         if len(line) <= WEBSOCKET_FRAME_BYTES_MAX:
-            # sendMessage colours a line for its debug log, read or not: with many
-            # watchers it takes half of the process's time.
+            # Avoid sendMessage, which formats a debug log line even if logging is off.
+            # With many subscribers that takes half of the process's time.
             frame = PreparedMessage(
                 line, isBinary=False, applyMask=False, doNotCompress=True
             )
             self._stream.write(frame.payloadHybi)
         else:
-            # sendMessage refuses what would be too large to come in.
+            # sendMessage applies the size limit for incoming messages to outgoing ones
+            # too.
             self.beginMessage()
             for at in range(0, len(line), WEBSOCKET_FRAME_BYTES_MAX):
                 self.sendMessageFrame(line[at : at + WEBSOCKET_FRAME_BYTES_MAX])
@@ -155,18 +162,18 @@ class Socket(WebSocketServerProtocol):
                 self.abort()
 
     def idle(self) -> None:
-        """Nothing is in hand any more; the other side may ask again."""
+        """Do nothing: a WebSocket stays open when no request is in flight."""
 
     def abort(self) -> None:
-        """End at once."""
+        """Drop the connection without a closing handshake."""
         self._end()
         self._stream.abortConnection()
 
-    # --- the handshake, and the end --------------------------------------------------
+    # --- Opening and closing ---
 
     @override
     def makeConnection(self, transport: Any) -> None:
-        # Autobahn looks for TLS in the transport itself, not behind what wraps it.
+        # Unwrap the transport, because Autobahn does not detect TLS through wrappers.
         while isinstance(transport, ProtocolWrapper) and not isinstance(
             transport, TLSMemoryBIOProtocol
         ):
@@ -175,7 +182,7 @@ class Socket(WebSocketServerProtocol):
 
     @override
     def connectionMade(self) -> None:
-        # The HTTP channel that it came by still minds the pace.
+        # The HTTP channel that handled the upgrade is still registered as producer.
         self._stream.unregisterProducer()
         self._stream.registerProducer(self, True)
         super().connectionMade()
@@ -183,7 +190,7 @@ class Socket(WebSocketServerProtocol):
 
     @override
     def onConnect(self, request: ConnectionRequest) -> None:
-        """It may come in: :class:`_Resource` has seen to that."""
+        """Take the session from the cookie of an already admitted client."""
         cookies = request.headers.get("cookie")
         self._serving.session = session_in(cookies, secure=self._is_secure)
 
@@ -194,7 +201,7 @@ class Socket(WebSocketServerProtocol):
         reason: str,
         responseHeaders: list[tuple[str, str]] | None = None,
     ) -> None:
-        """Refuse what is no proper handshake (RFC 6455, 4.2.1)."""
+        """Reject an invalid handshake (RFC 6455, 4.2.1) with a JSON error."""
         self._sockets.refused(self.address, reason)
         refused = Unfit(code, reason, dict(responseHeaders or []))
         refusal = raw_refusal(refused, self._sockets.new_id(), secure=self._is_secure)
@@ -202,18 +209,22 @@ class Socket(WebSocketServerProtocol):
 
     @override
     def _fail_connection(self, code: int = 1001, reason: str = "going away") -> None:
-        """Refuse what is no proper frame: say goodbye, as Autobahn does."""
+        """Log an invalid frame, then let Autobahn close the connection."""
         self._sockets.refused(self.address, reason)
         super()._fail_connection(code, reason)
 
     def close(self, code: int, reason: str) -> None:
-        """Say goodbye; what was written before leaves first."""
+        """Start the closing handshake. Messages already written are sent first."""
         if self.is_live:
             self._end()
             self.sendCloseFrame(code, reason.encode())
 
     def logged_out(self, session: str) -> None:
-        """A session has ended; whoever logs out here may stay, without one."""
+        """Close the socket if it uses ``session``; otherwise end that session's
+        watches.
+
+        The socket that sent the logout stays open without a session.
+        """
         leaving = any(
             in_hand.request.call == "logout" and in_hand.request.session == session
             for in_hand in self._serving.in_hand.values()
@@ -239,7 +250,7 @@ class Socket(WebSocketServerProtocol):
         self.unread_bytes = 0
 
     def sweep(self, now: float) -> None:
-        """Ask for a sign of life; end what has lasted too long."""
+        """Ping a silent client, and enforce the connection's timeouts."""
         if not self.is_live:
             if self._closing_since is None:
                 self._closing_since = now
@@ -262,7 +273,7 @@ class Socket(WebSocketServerProtocol):
         elif now - self._asked_at > IDLE_SECONDS_MAX and not self._serving.busy:
             self.close(IDLE, "nothing was asked for a long time")
 
-    # --- what comes -------------------------------------------------------------------
+    # --- Input ---
 
     @override
     def dataReceived(self, data: bytes) -> None:
@@ -273,7 +284,7 @@ class Socket(WebSocketServerProtocol):
     @override
     def onPing(self, payload: bytes) -> None:
         if self._paused:
-            # One pong will do for all of them (RFC 6455, 5.5.3).
+            # One pong may answer all pending pings (RFC 6455, 5.5.3).
             self._unanswered_ping = payload
         else:
             super().onPing(payload)
@@ -296,9 +307,11 @@ class Socket(WebSocketServerProtocol):
             self._take_held()
 
     def _take_held(self) -> None:
-        """Take the messages that have come, unless they have to wait, and read on."""
+        """Dispatch queued messages while there is room, and pause reading if any
+        remain.
+        """
         if self._taking:
-            return  # What was answered at once is heard of in the middle of it.
+            return  # An immediate response re-enters this method.
         self._taking = True
         try:
             while self._held and not (self._paused or self._serving.full):
@@ -314,14 +327,14 @@ class Socket(WebSocketServerProtocol):
                     self._begun_at = self._sockets.clock.seconds()
                 self._stream.resumeProducing()
 
-    # --- IPushProducer: the other side's pace -----------------------------------------
+    # --- IPushProducer: backpressure ---
 
     def pauseProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """Much is unread: take no more requests until it has been read."""
+        """Stop dispatching requests until the client has read the buffered output."""
         self._paused = True
 
     def resumeProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """All has been read: go on with what was held."""
+        """Resume dispatching now that the output buffer has drained."""
         self._paused = False
         self._sockets.unread_bytes -= self.unread_bytes
         self.unread_bytes = 0
@@ -332,4 +345,4 @@ class Socket(WebSocketServerProtocol):
         self._take_held()
 
     def stopProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """The connection is gone; :meth:`connectionLost` follows."""
+        """Do nothing, because :meth:`connectionLost` follows."""

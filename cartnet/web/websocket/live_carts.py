@@ -1,4 +1,4 @@
-"""Live carts: what a shard sends of a session's cart, with names and prices."""
+"""Streams a session's cart from its shard, adding item names and prices."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _encode = msgspec.json.Encoder().encode
 
 
 class _Event(msgspec.Struct):
-    """As much of a shard's event as tells what it is; without a version, no cart."""
+    """The header of a shard's cart event. Without a version it has no cart."""
 
     version: int | None = None
     stale: bool = False
@@ -37,32 +37,31 @@ _decode = msgspec.json.Decoder(_Event).decode
 
 
 class Carts:
-    """Follows the carts of those who watch one.
+    """Manages the cart subscriptions of one console.
 
-    They go on without the inventory: names and prices are the last known ones (L5).
+    They keep working while the inventory is down, with the last known names and prices
+    (L5).
     """
 
     def __init__(
         self, router: Router, catalogue: Catalogue, clock: IReactorTime
     ) -> None:
-        """
-        :param router: tells which shard a session is of.
-        """
+        """:param router: finds the shard of a session."""
         self._router = router
         self._catalogue = catalogue
         self._clock = clock
-        # In the order in which they came; a dict, since sets have none.
+        # A dict serves as an insertion-ordered set.
         self._live: dict[_LiveCart, None] = {}
         self._unlisten: Callable[[], object] | None = None
-        # What items are called and cost, to tell whether a change concerns carts.
+        # Each item's name and price, to detect the catalogue changes that affect carts.
         self._tags: dict[str, tuple[str, int]] = {}
         self._revision: int | None = None
 
     async def watch(self, asked: Asked) -> Watching:
-        """Watch the cart of the request's session, from its first event on.
+        """Start watching the session's cart and wait for its first event.
 
-        :raises Refused: ``unauthenticated``, ``forbidden`` (the operator has none);
-            ``unavailable`` where the shard has not said so in time.
+        :raises Refused: ``unauthenticated``; ``forbidden`` for the operator, who has no
+            cart; ``unavailable`` if the shard does not respond in time.
         """
         session = asked.request.session
         shard = self._router.shard_of(asked.request)
@@ -80,12 +79,12 @@ class Carts:
         except BaseException:
             live.cancel()
             raise
-        # Whoever still wants it subscribes before this is due.
+        # If the client is still connected, it subscribes before this timer fires.
         self._clock.callLater(0, live.end_unwanted)
         return Watching(live.subscribe)
 
     def stop(self) -> None:
-        """End all of them."""
+        """Cancel all subscriptions."""
         for live in list(self._live):
             live.cancel()
 
@@ -97,7 +96,7 @@ class Carts:
             self._revision = None
 
     def _changed(self) -> None:
-        """The catalogue has changed: its stock, mostly, which no cart shows."""
+        """Resend the carts if a name or price changed. Stock changes are ignored."""
         changes = self._catalogue.changes(self._revision, hidden=False)
         self._revision = changes.revision
         if changes.full:
@@ -115,9 +114,9 @@ class Carts:
 
 
 class _LiveCart:
-    """One watcher's cart: its subscription.
+    """One subscription to a cart.
 
-    :ivar first: fires when there is a cart to show; fails where there is no session.
+    :ivar first: fires when the first cart arrives, and fails if the session is invalid.
     """
 
     def __init__(
@@ -145,7 +144,7 @@ class _LiveCart:
         return self
 
     def wake(self) -> None:
-        """Send the cart, if it looks otherwise than what was sent last."""
+        """Send the cart if it differs from the one sent last."""
         if self._sink is None or not self._sink.writable:
             return
         event = _encode(self._priced(self._cart))
@@ -154,13 +153,13 @@ class _LiveCart:
             self._sink.send(event)
 
     def cancel(self) -> None:
-        """Follow it no more."""
+        """End the subscription."""
         self._watch.stop()
         self._sink = None
         self._carts.forget(self)
 
     def end_unwanted(self) -> None:
-        """End where nobody has subscribed: the watch was cancelled meanwhile."""
+        """Cancel the watch if the client left before it subscribed."""
         if self._sink is None:
             self.cancel()
 
@@ -168,10 +167,10 @@ class _LiveCart:
         event = _decode(raw)
         self._stale_events = self._stale_events + 1 if event.stale else 0
         if self._stale_events >= STALE_EVENTS_MAX:
-            # This one may be cut off from its group; another may not.
+            # This replica may be partitioned from its group, so switch to another.
             self._stale_events = 0
             self._watch.leave()
-        # Replicas lag behind each other: what was shown is not taken back.
+        # A replica may lag, so never go back to an older version of the cart.
         if event.version is None or event.version < self._version:
             return
         self._version = event.version

@@ -1,4 +1,4 @@
-"""All WebSockets of a console: who may come in, what they may ask, how they end."""
+"""Admits, limits and shuts down a console's WebSockets."""
 
 from __future__ import annotations
 
@@ -46,15 +46,16 @@ if TYPE_CHECKING:
     from cartnet.web.monitoring.load import Load
 
 GOING_AWAY: Final = 1001
-"""Why a WebSocket is closed at the end (RFC 6455, 7.4)."""
+"""The close code used at shutdown (RFC 6455, 7.4)."""
 
 
 class WebSockets:
-    """All WebSockets of a console
-    (:class:`cartnet.replication.replica.request_dispatcher.Service`).
+    """Manages all WebSockets of a console.
 
-    :ivar resource: what the site has at ``/ws``.
-    :ivar unread_bytes: what piles up for those who do not read.
+    It implements :class:`cartnet.replication.replica.request_dispatcher.Service`.
+
+    :ivar resource: the resource that serves ``/ws``.
+    :ivar unread_bytes: the total output buffered for clients that are not reading.
     """
 
     def __init__(
@@ -65,9 +66,8 @@ class WebSockets:
         load: Load,
         logger: Logger,
     ) -> None:
-        """
-        :param request_timeout: after so many seconds, and a grace, a request that has
-            no answer is answered with ``timeout``.
+        """:param request_timeout: a request fails with ``timeout`` after this many
+        seconds plus a grace period.
         """
         self.clock = seams.clock
         self.logger = logger
@@ -78,7 +78,7 @@ class WebSockets:
         self._token_bytes = seams.token_bytes
         self._load = load
         self._refusals = Refusals(logger, seams.clock)
-        # In the order in which they came; a dict, since sets have none.
+        # A dict serves as an insertion-ordered set.
         self._sockets: dict[Socket, None] = {}
         self._in_flight = 0
         self._stopping = False
@@ -89,12 +89,11 @@ class WebSockets:
 
     @property
     def count(self) -> int:
-        """How many there are."""
+        """The number of open WebSockets."""
         return len(self._sockets)
 
     async def stop(self) -> None:
-        """Let no more in; answer what is in hand, then say goodbye, all in bounded
-        time."""
+        """Finish the requests in flight and close all sockets, within a time limit."""
         self._stopping = True
         await self._bounded(self._in_flight > 0, self._drained, DRAIN_SECONDS_MAX)
         for socket in list(self._sockets):
@@ -114,10 +113,10 @@ class WebSockets:
         waited.addTimeout(seconds, self.clock)
         return waited.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
 
-    # --- requests ---------------------------------------------------------------------
+    # --- Requests ---
 
     def refusal(self, *, trusted: bool) -> Refused | None:
-        """Why no request is taken at the moment, None if one is."""
+        """Return the error to reject a new request with, or None to accept it."""
         if self._stopping:
             return Refused("unavailable", "this console is stopping")
         if self._in_flight >= REQUESTS_OF_WEBSOCKETS_MAX:
@@ -134,17 +133,17 @@ class WebSockets:
         if not self._in_flight:
             _fire(self._drained)
 
-    # --- who comes and goes -----------------------------------------------------------
+    # --- Connections ---
 
     def came(self, socket: Socket) -> None:
-        """A connection asks to become a WebSocket."""
+        """Register a connection that is starting its WebSocket handshake."""
         self._sockets[socket] = None
         self._load.socket_opened()
         if self._sweeping is None:
             self._sweep()
 
     def unwelcome(self, address: str, session: str | None) -> Refused | None:
-        """Why one more may not come in, None if it may."""
+        """Return the error to reject a new WebSocket with, or None to accept it."""
         if self._stopping:
             return Refused("unavailable", "this console is stopping")
         if len(self._sockets) >= WEBSOCKETS_MAX:
@@ -160,11 +159,11 @@ class WebSockets:
         return None
 
     def new_id(self) -> str:
-        """Draw an id for a refusal, as every HTTP answer has one."""
+        """Generate a request id for an HTTP error response."""
         return new_request_id(self._token_bytes)
 
     def left(self, socket: Socket) -> None:
-        """A connection has ended."""
+        """Unregister a closed connection."""
         del self._sockets[socket]
         self._load.socket_closed()
         if not self._sockets:
@@ -174,11 +173,11 @@ class WebSockets:
             _fire(self._ended)
 
     def refused(self, who: str, reason: str) -> None:
-        """Log that somebody was turned away or cut off."""
+        """Log that a client was rejected or disconnected."""
         self._refusals.note(who, reason)
 
     def is_too_much(self, unread_bytes: int) -> bool:
-        """Whether one who has let so much pile up unread is to be cut off."""
+        """Return whether a client with this much unread output must be disconnected."""
         return (
             unread_bytes > SEND_BUFFER_BYTES_MAX
             or self.unread_bytes > WEBSOCKETS_UNREAD_BYTES_MAX
@@ -189,7 +188,7 @@ class WebSockets:
             socket.logged_out(session)
 
     def _sweep(self) -> None:
-        """Look at the ages of everything, in place of a timer for each."""
+        """Check every socket's timeouts. One timer serves all sockets."""
         self._sweeping = self.clock.callLater(LISTENER_SWEEP_SECONDS, self._sweep)
         now = self.clock.seconds()
         for socket in list(self._sockets):
@@ -197,7 +196,7 @@ class WebSockets:
 
 
 class _Resource(WebSocketResource):
-    """``/ws``: refuses whom a WebSocket is not for, as HTTP requests are refused."""
+    """Serves ``/ws``, and rejects unacceptable upgrades with ordinary HTTP errors."""
 
     def __init__(self, sockets: WebSockets) -> None:
         self._factory = _Factory(sockets)
@@ -209,7 +208,8 @@ class _Resource(WebSocketResource):
         address = str(getattr(request.getClientAddress(), "host", "local socket"))
         refused = self._refusal(request, address)
         if refused is None:
-            # The protocol is made before this returns.
+            # render() builds the protocol synchronously, so this cannot apply to
+            # another client.
             self._factory.asker = address, request.isSecure()
             answer: bytes | int = super().render(request)
             return answer
@@ -240,8 +240,9 @@ class _Resource(WebSocketResource):
 
 
 class _Factory(WebSocketServerFactory):
-    """
-    :ivar asker: the address that the next one comes from, and whether by HTTPS.
+    """Builds WebSocket connections.
+
+    :ivar next_client: the next connection's address, and whether it uses HTTPS.
     """
 
     noisy = False
@@ -249,7 +250,8 @@ class _Factory(WebSocketServerFactory):
 
     def __init__(self, sockets: WebSockets) -> None:
         super().__init__(server="cartnet", reactor=sockets.clock)
-        # Autobahn's own timers are off: one sweep looks after all.
+        # Autobahn's own timers are disabled, because the server's sweep enforces all
+        # timeouts.
         self.setProtocolOptions(
             webStatus=False,
             maxFramePayloadSize=WEBSOCKET_FRAME_BYTES_MAX,

@@ -1,7 +1,7 @@
-"""A storm: clients shop while replicas, their network and their disks are in trouble.
+"""A chaos test ("storm"): clients shop while replicas, networks and disks fail.
 
-Run it for as long as you like, with everything in one process, with a process a replica
-and a proxy between all of them, or with a network namespace for each::
+It runs in one process, with a process per replica connected through a proxy, or with a
+network namespace per replica::
 
     python -m tests.system.storm --seconds 600
     python -m tests.system.storm --seconds 600 --each --seed 7
@@ -9,22 +9,23 @@ and a proxy between all of them, or with a network namespace for each::
 
 Read in this order::
 
-    __main__.py   the command line
-    storm.py      one storm, from an empty folder to what was found
-    faults.py     what is done to each group's replicas, and when
-    hands.py      how it is done: by signals, the admin line and what follows
-    disks.py      disks that are full; files that are damaged, deleted, old copies
-    links.py      messages that do not pass, one way or both, come late, damaged, twice
-    network.py    what a network has to let be done to it
-    proxy.py      a network of connections through a proxy that knows messages
-    pipe.py       one of its connections, message by message
-    detour.py     how a replica's process comes to dial by way of the proxy
-    namespaces.py a network of the kernel's own, which loses packets
-    outages.py    what the script has done so far: when was a group's majority away?
-    clients.py    who shops, registers and restocks meanwhile
-    judge.py      `cartnet check --live`, whose customers' histories are judged
-    yardstick.py  how much time the machine gave
-    attempts.py   every call as its client saw it
-    verdict.py    which of them no outage excuses
-    report.py     all of it for a person
+    __main__.py        the command line
+    storm.py           one run, from an empty folder to the findings
+    faults.py          chooses and times the faults of each group
+    injectors.py       injects faults by signal, admin command, network or disk
+    disks.py           full disks, and damaged, deleted or outdated files
+    links.py           partitions, and delayed, damaged or duplicated messages
+    network.py         the interface of a network that can inject faults
+    proxy.py           that interface implemented as a TCP proxy
+    pipe.py            one proxied connection
+    proxy_launcher.py  starts a replica whose connections go through the proxy
+    namespaces.py      that interface implemented with network namespaces
+    outages.py         records the faults and derives when outages are expected
+    clients.py         clients that shop, register and restock
+    returns.py         clients that cancel, pay and pack orders concurrently
+    live_check.py      runs `cartnet check --live` during the storm
+    cpu_meter.py       measures the CPU time available
+    attempts.py        records every call as its client saw it
+    verdict.py         finds slow or failed calls that no outage explains
+    report.py          formats the results
 """

@@ -1,4 +1,4 @@
-"""The command line."""
+"""The command line of the chaos test."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.system.storm.storm import Options, blow
 
 
 def parser() -> argparse.ArgumentParser:
-    """What can be asked of a storm."""
+    """Build the argument parser."""
     found = argparse.ArgumentParser(
         prog="python -m tests.system.storm",
         description="Let a storm blow: shoppers, a live check and faults of every"

@@ -1,4 +1,4 @@
-"""Every call as its client saw it, one attempt at a time."""
+"""Records every attempt at a call as its client saw it."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from tests.system.customers import TRANSIENT, Customer
 from tests.system.lines import Lost, Refused
 
 NOTED_SECONDS: Final = 0.2
-"""An attempt that took longer is kept, to be judged and to see how near to a violation
-the longest ones come."""
+"""Slower attempts are recorded in full, to be checked against the outages."""
 
 PATIENCE_SECONDS: Final = 5.0
-"""A balancer owes an answer after the request timeout (3 s) and a second; a client that
-has waited for longer gives the connection up."""
+"""A balancer must respond within the request timeout (3 s) plus a second. A client that
+has waited longer drops the connection.
+"""
 
 LOST: Final = "lost"
 ANSWERED: Final = "answered"
@@ -28,14 +28,14 @@ ANSWERED: Final = "answered"
 
 @dataclass(frozen=True)
 class Attempt:
-    """One sending of a call, and what came of it.
+    """One attempt at a call, and its outcome.
 
-    :ivar groups: whom the call needs.
-    :ivar balancer: the replica that was asked.
-    :ivar connected: when the connection was made; ``sent`` and ``ended`` likewise in
-        seconds of the script's clock.
-    :ivar outcome: ``answered``, ``lost`` or an error's code.
-    :ivar said: the error's message.
+    :ivar groups: the groups that the call needs.
+    :ivar balancer: the replica that received the request.
+    :ivar connected: when the connection was opened. This, ``sent`` and ``ended`` are
+        seconds on the monotonic clock.
+    :ivar outcome: ``answered``, ``lost`` or an error code.
+    :ivar message: the error message.
     """
 
     call: str
@@ -55,11 +55,12 @@ class Attempt:
 
 @dataclass
 class Record:
-    """What all clients saw; only what may have to be excused is kept in full.
+    """Statistics of all attempts, with full details for the slow or failed ones.
 
-    :ivar noted: attempts that were slow, refused for the time being, or lost.
-    :ivar outcomes: how often each call came to each outcome, by call.
-    :ivar slowest: the longest that an attempt of each call took, in seconds.
+    :ivar noted: the attempts that were slow, failed with a transient error or were
+        lost.
+    :ivar outcomes: the count of each outcome, by call.
+    :ivar slowest: the duration of the slowest attempt in seconds, by call.
     """
 
     noted: list[Attempt] = field(default_factory=list)
@@ -80,10 +81,10 @@ class Record:
 
 
 class Watched(Customer):
-    """A customer whose every attempt is recorded.
+    """A client that records every attempt.
 
-    :param balancers: their names, by address, in the order in which to try them.
-    :param shards: all the shards' names.
+    :param balancers: the balancers' names by address, in the order to try them.
+    :param shards: the names of all shards.
     """
 
     def __init__(
@@ -132,7 +133,9 @@ class Watched(Customer):
             )
 
     def _groups(self, call: str, session: str) -> frozenset[str]:
-        """The groups whose leaders a call needs; a session's token names its own."""
+        """Return the groups that a call needs. A session token's prefix names its
+        shard.
+        """
         home = frozenset({session.partition(".")[0]}) if session else frozenset()
         match call:
             case "create_account":

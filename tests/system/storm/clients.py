@@ -1,4 +1,4 @@
-"""Who shops, registers and restocks while the storm blows."""
+"""The clients that shop, register and restock during a storm."""
 
 from __future__ import annotations
 
@@ -15,24 +15,27 @@ from tests.system.shoppers import Client, Crowd, is_over
 from tests.system.storm.attempts import Record, Watched
 
 RESTOCKED_MAX: Final = 20
-"""Units that the operator brings or takes away at once."""
+"""The most units that the operator adds or removes in one call."""
 
 OPERATOR_PAUSE_SECONDS: Final = 0.1
 GUEST_PAUSE_SECONDS: Final = 1.0
-"""Between two accounts: each costs a password's hash, and a little time in the end; and
-off loopback no more than 30 a minute are taken from one address."""
+"""The pause between registrations. Each costs a password hash and some time in the
+final check, and a non-loopback address is limited to 30 a minute.
+"""
 
 OFFER: Final = "offer"
 OFFERED: Final = 1_000
-"""An item whose price changes all the time; its stock is set to so much each time."""
+"""``OFFER`` is an item whose price keeps changing. Each change resets its stock to
+this.
+"""
 
 
 @dataclass(frozen=True)
 class Guest:
-    """A fresh account, and what its owner left behind.
+    """A newly registered account, and the state in which its user left it.
 
-    :ivar order: as it was acknowledged; one more unit is in the cart.
-    :ivar stays: the session goes on.
+    :ivar order: the acknowledged order. One more unit is in the cart.
+    :ivar stays: whether the user stayed logged in.
     """
 
     user: str
@@ -42,10 +45,11 @@ class Guest:
 
 
 class Guests(Client):
-    """Register one after the other, buy one unit, put another into the cart, and log
-    out or not.
+    """Registers accounts that each buy one unit and leave another in the cart.
 
-    :ivar guests: those who are through.
+    Every second account then logs out.
+
+    :ivar guests: the accounts that have completed these steps.
     """
 
     def __init__(self, market: Market) -> None:
@@ -75,7 +79,7 @@ class Guests(Client):
     def verify(self, prices: set[int]) -> None:
         """Check that every account, session, order and cart is as it was left.
 
-        :param prices: what the item may have cost.
+        :param prices: all prices that the item has had.
         """
         self.check()
         for guest in self.guests:
@@ -87,7 +91,7 @@ class Guests(Client):
                     customer.log_in()
                 assert customer.call("whoami")["user"] == guest.user
                 (order,) = customer.orders()
-                # A later release may say more of it.
+                # A newer release may add fields to an order.
                 assert guest.order.items() <= order.items(), guest
                 (line,) = customer.call("get_cart")["items"]
             assert (line["item"], line["quantity"]) == (OFFER, 1), (guest, line)
@@ -96,10 +100,10 @@ class Guests(Client):
 
 
 class Operator(Client):
-    """Brings and takes away stock, sets a price, and logs out and in at times.
+    """Adds and removes stock, changes a price, and periodically logs in again.
 
-    :ivar restocked: units brought less units taken away, as acknowledged.
-    :ivar prices: every price that was ever asked for, the last one last.
+    :ivar restocked: the net number of units added by acknowledged calls.
+    :ivar prices: every price that was requested, in order.
     """
 
     SESSION_STEPS: Final = 100
@@ -145,9 +149,9 @@ class Operator(Client):
 
 
 class Market(Crowd):
-    """A crowd with guests and an operator, each at a balancer of their own liking.
+    """Shoppers, new accounts and an operator, each using the balancers in random order.
 
-    :param entrances: where they find the balancers: their names by address.
+    :param entrances: the balancers' names, by the address that clients connect to.
     """
 
     def __init__(
@@ -173,12 +177,12 @@ class Market(Crowd):
 
     @property
     def guests(self) -> int:
-        """How many accounts were registered by guests."""
+        """The number of accounts registered."""
         return len(self._guests.guests)
 
     @property
     def operations(self) -> int:
-        """How many changes of the operator were acknowledged."""
+        """The number of acknowledged changes by the operator."""
         return sum(self._manager.progress())
 
     @override

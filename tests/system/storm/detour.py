@@ -1,7 +1,7 @@
-"""A replica's process as always, but that it dials everybody by way of the proxy.
+"""Runs a cartnet process whose outgoing connections all go through the proxy.
 
-Run as a script: ``detour.py HOST PYTHON TWISTD ...`` becomes ``PYTHON TWISTD ...``
-whose connections all go to ``HOST``, at the ports that they are meant for.
+``proxy_launcher.py HOST PYTHON TWISTD ...`` runs ``PYTHON TWISTD ...``, redirecting
+every connection to ``HOST`` with its original port.
 """
 
 from __future__ import annotations

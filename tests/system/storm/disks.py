@@ -1,4 +1,4 @@
-"""What is done to disks and files: full, damaged, deleted, an old copy put back."""
+"""Disk faults: full disks, and damaged, deleted or outdated database files."""
 
 from __future__ import annotations
 
@@ -19,27 +19,26 @@ from tests.system.waiting import POLL_SECONDS
 
 PAGE_BYTES: Final = 4096
 ROOM_BYTES_LEFT: Final = (128 * 1024, 512 * 1024)
-"""What is left on a disk that is nearly full: enough to start, and soon used."""
+"""The space left on a nearly full disk: enough to start, but soon used up."""
 
 LOG_BYTES_LEFT: Final = 64 * 1024
-"""What a log file may still grow by where its replica's disk is full."""
+"""The amount by which a replica's log file may still grow once its disk is full."""
 
 BALLAST: Final = "ballast"
-"""A file that takes all the room that there is."""
+"""The name of the file that fills the disk."""
 
 FULL_SECONDS_MAX: Final = 10.0
-"""So long a replica is given to find out that its disk is full."""
+"""How long to wait for a replica to notice that its disk is full."""
 
 STOPPED: Final = "this replica stops: its disk says"
-"""The last that a replica logs that could not write."""
+"""The log message of a replica that stops because it cannot write."""
 
 
 class Disks:
-    """Spoils replicas' files while they are down; fills their disks while they run.
+    """Corrupts the files of stopped replicas and fills the disks of running ones.
 
-    :ivar counts: what came of that, how often.
-
-    :param folder: says where a replica's files are.
+    :ivar counts: the number of times that each effect was observed.
+    :param folder: returns the folder that holds a replica's files.
     """
 
     def __init__(
@@ -53,25 +52,26 @@ class Disks:
         self._copies = cluster.folder / "copies"
 
     def _files(self, name: str) -> list[Path]:
-        """A replica's database and what SQLite keeps beside it."""
+        """Return a replica's database file and its SQLite side files."""
         folder = self._folder(name)
         found = (folder / f"{name}.db{suffix}" for suffix in ("", "-wal", "-shm"))
         return [path for path in found if path.exists()]
 
-    # --- files of the dead ------------------------------------------------------------
+    # --- Files of stopped replicas ---
 
     def wipe(self, name: str) -> None:
-        """Delete all files; the lock beside them is nobody's data."""
+        """Delete a replica's files, except its lock file."""
         for path in self._folder(name).glob(f"{name}.db*"):
             if path.suffix != ".lock":
                 path.unlink()
 
     def damage(self, name: str) -> None:
-        """Change one bit, or a page, of the database behind SQLite's back."""
-        # Otherwise the log beside it may have the page once more.
+        """Flip one bit, or overwrite one page, directly in the database file."""
+        # Checkpoint first, or the write-ahead log may hold an intact copy of the page.
         path = self._truncate(name)
         content = bytearray(path.read_bytes())
-        # Not where SQLite knows a database by: cartnet moves no file of others away.
+        # Spare the first page. Without a valid header cartnet treats the file as
+        # someone else's and does not quarantine it.
         at = self._random.randrange(PAGE_BYTES, len(content))
         if self._random.random() < 0.5:
             content[at] ^= 1 << self._random.randrange(8)
@@ -81,16 +81,17 @@ class Disks:
         path.write_bytes(content)
 
     def _truncate(self, name: str) -> Path:
-        """Move what is in a database's log into the database."""
+        """Checkpoint the write-ahead log into the database file."""
         path = self._folder(name) / f"{name}.db"
         with closing(sqlite3.connect(path, isolation_level=None)) as file:
             file.execute("PRAGMA wal_checkpoint(TRUNCATE)")
         return path
 
     def swap(self, name: str) -> None:
-        """Put back the copy of the last time, if there is one, else make one.
+        """Restore the copy made by the previous call, or make one if there is none.
 
-        The replica has been started since: the others know that the copy is old.
+        The replica has restarted since the copy was made, so its peers can tell that
+        the copy is outdated.
         """
         copy = self._copies / name
         if copy.exists():
@@ -104,16 +105,17 @@ class Disks:
             for path in self._files(name):
                 shutil.copy(path, copy)
 
-    # --- the disk of one that runs ----------------------------------------------------
+    # --- Disks of running replicas ---
 
     def has_its_own(self, name: str) -> bool:
-        """Whether a replica has a disk of its own."""
+        """Return whether a replica has its own file system."""
         return self._folder(name).is_mount()
 
     def fill(self, name: str) -> None:
-        """Take nearly all the room that there is on the disk of a replica that is down.
+        """Fill a stopped replica's disk almost completely.
 
-        Without what its database's log may write over: that is made anew.
+        The write-ahead log is truncated first, so that the replica cannot reuse its
+        space.
         """
         self._truncate(name)
         disk = os.statvfs(self._folder(name))
@@ -123,14 +125,14 @@ class Disks:
             os.posix_fallocate(file.fileno(), 0, taken)
 
     def limit(self, name: str) -> None:
-        """Let a replica's process write nothing but the first part of each file."""
+        """Simulate a full disk by limiting the file size of a replica's process."""
         room = self._log(name).stat().st_size + LOG_BYTES_LEFT
         _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
         process = self._cluster.processes[name]
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (room, hard))
 
     def see_stop(self, name: str) -> None:
-        """Wait until a replica finds out that its disk is full, or a little longer."""
+        """Wait, for a limited time, until a replica logs that its disk is full."""
         deadline = time.monotonic() + FULL_SECONDS_MAX
         while time.monotonic() < deadline:
             stops = self._log(name).read_text(errors="replace").count(STOPPED)
@@ -141,7 +143,7 @@ class Disks:
             time.sleep(POLL_SECONDS)
 
     def make_room(self, name: str) -> None:
-        """Let a process that is dead have room when it starts."""
+        """Free the disk space before the replica restarts."""
         (self._folder(name) / BALLAST).unlink(missing_ok=True)
 
     def _log(self, name: str) -> Path:

@@ -1,4 +1,4 @@
-"""What is done to the replicas of a group, one trouble after the other."""
+"""Chooses and injects the faults of one group, one after another."""
 
 from __future__ import annotations
 
@@ -17,30 +17,33 @@ from tests.system.waiting import eventually
 TROUBLE_SECONDS_MAX: Final = 3.0
 LONG_TROUBLE_SECONDS_MAX: Final = 25.0
 LONG_SHARE: Final = 0.1
-"""In a long storm some troubles are longer than TCP takes to send again by itself."""
+"""The share of faults that, in a long run, last long enough for TCP's retransmission to
+back off.
+"""
 
 ESTRANGED_SECONDS_MAX: Final = 6.0
 BETWEEN_SECONDS_MAX: Final = 6.0
-"""Long enough at times for the office to be handed back, and for calls to be judged
-without an excuse."""
+"""Sometimes long enough for leadership to return to the preferred replica, and for
+calls to be checked outside any outage.
+"""
 
 STATUS_PAUSE_SECONDS: Final = 0.1
 SHARES: Final = {"transfer": 0.1, "lose": 0.15, "several": 0.15, "estrange": 0.1}
-"""How often each of these happens; the rest are other troubles of one replica."""
+"""The probability of each scenario. The rest are other faults of a single replica."""
 
 VOTERS: Final = frozenset({"leader", "follower", "candidate"})
 
 
 class Trouble(threading.Thread):
-    """Makes trouble for one group, until it is told to finish.
+    """A thread that injects faults into one group until it is stopped.
 
-    One replica at a time, or several at once, their majority included. Never so many
-    that data are lost for good: a disk is spoilt only while all others are well.
+    A fault affects one replica or several, possibly a majority. Data is never lost
+    permanently, because a disk is corrupted only while all other replicas are healthy.
 
-    :param storm_seconds: how long it is told to go on for.
-    :ivar counts: what was done how often.
-    :ivar healed_at: when the last trouble was over, as far as that can be done.
-    :ivar failure: what ended it before its time.
+    :param storm_seconds: the planned duration of the run.
+    :ivar counts: the number of faults of each kind.
+    :ivar healed_at: when the last fault was removed.
+    :ivar failure: the exception that ended the thread, if any.
     """
 
     def __init__(
@@ -64,7 +67,7 @@ class Trouble(threading.Thread):
         self._random = random
         self._long_seconds = min(storm_seconds / 20, LONG_TROUBLE_SECONDS_MAX)
         self._doubtful: set[str] = set()
-        """Whose files may be found damaged at any time."""
+        """The replicas whose files have damage that may be discovered at any time."""
 
     def run(self) -> None:
         try:
@@ -94,13 +97,13 @@ class Trouble(threading.Thread):
                 self._strike({self._victim(): self._random.choice(others)})
 
     def _victim(self) -> str:
-        """The leader as often as anybody."""
+        """Choose the leader half of the time, and otherwise any member."""
         if self._random.random() < 0.5:
             return eventually(self._leader, f"{self.group} has a leader")
         return self._random.choice(self._members)
 
     def _strike(self, faults: dict[str, str]) -> None:
-        """Get replicas into trouble at once, and out of it one after the other."""
+        """Inject faults into several replicas at once, then heal them one by one."""
         leader = self._leader()
         changes = []
         for name, fault in faults.items():
@@ -109,7 +112,8 @@ class Trouble(threading.Thread):
             changes.append(self._outages.begin(fault, name))
             begin(name)
         if leader is not None and leader not in faults and self._leader() == leader:
-            # Nobody needs another one, except for want of a majority.
+            # The leader is unaffected, so no election is expected unless the majority
+            # is lost.
             for change in changes:
                 change.electing = False
         for name, fault in faults.items():
@@ -129,7 +133,7 @@ class Trouble(threading.Thread):
     def _estrange(
         self, name: str, estranged: Callable[[str, str], AbstractContextManager[None]]
     ) -> None:
-        """Keep a replica and another group apart."""
+        """Partition a replica from another group for a while."""
         other = self._random.choice(self._outages.others(self.group))
         self.counts["estrange"] += 1
         with self._outages.estranged(name, other), estranged(name, other):
@@ -142,10 +146,10 @@ class Trouble(threading.Thread):
         self._outages.move(self.group, name)
         self.counts["transfer" if "ok" in reply else "transfer refused"] += 1
 
-    # --- what the group says of itself ------------------------------------------------
+    # --- Group status ---
 
     def _statuses(self) -> list[dict[str, Any]]:
-        """How the members are; empty where nobody can tell."""
+        """Return the members' statuses, or an empty list if the request fails."""
         statuses: list[dict[str, Any]] = self._hands.ask(f"status {self.group}").get(
             "ok", []
         )
@@ -165,9 +169,9 @@ class Trouble(threading.Thread):
         eventually(votes, f"{name} votes", STATUS_PAUSE_SECONDS)
 
     def wait_until_whole(self) -> None:
-        """Wait until all members are well and have applied what was committed before.
+        """Wait until all members are healthy and have applied all earlier commits.
 
-        :raises AssertionError: that takes too long.
+        :raises AssertionError: the wait timed out.
         """
         committed: list[int] = []
 
@@ -182,9 +186,9 @@ class Trouble(threading.Thread):
         eventually(whole, f"{self.group} is whole", STATUS_PAUSE_SECONDS)
 
     def wait_until_equal(self) -> None:
-        """Wait until all members show one digest, after all that was committed before.
+        """Wait until all members report the same digest, covering all earlier commits.
 
-        :raises AssertionError: that takes too long.
+        :raises AssertionError: the wait timed out.
         """
         committed: list[int] = []
 
@@ -202,6 +206,6 @@ class Trouble(threading.Thread):
 
 
 def _role(status: dict[str, Any]) -> str:
-    """A replica's role; that of one that is not alive is ``-``."""
+    """Return a replica's role, or ``-`` if it is not alive."""
     role: str = status.get("role", "-")
     return role

@@ -1,5 +1,4 @@
-"""How replicas get into trouble and out again: by signals, by the admin line, by the
-network, and by their disks."""
+"""Injects and heals faults by signal, admin command, network and disk."""
 
 from __future__ import annotations
 
@@ -22,24 +21,24 @@ from tests.system.storm.outages import Outages
 from tests.system.waiting import eventually
 
 ADMIN_SECONDS_MAX: Final = 10.0
-"""A process without an admin answer for longer is taken for one that hangs."""
+"""A process that takes longer to reply to an admin command is treated as hung."""
 
 SUFFERED_SECONDS_MAX: Final = 10.0
-"""So long after a damaged message its connection has ended."""
+"""A connection must close within this time after a damaged message."""
 
 Act: TypeAlias = "Callable[[str], None]"
-"""Something that is done to the replica of this name."""
+"""An action on the replica with the given name."""
 
 
 class Hands(abc.ABC):
-    """What the script can do to a cluster.
+    """The faults that can be injected into a cluster.
 
-    :ivar faults: how to begin and how to end each, by its name.
-    :ivar losing: those after which a replica may have lost its data.
-    :ivar latent: those after which it may find that out at any later time.
-    :ivar estranged: keeps a replica, while it is entered, apart from another group;
-        None where that cannot be done.
-    :ivar entrances: where clients find the balancers: their names by address.
+    :ivar faults: the actions that start and end each fault, by fault name.
+    :ivar losing: the faults after which a replica may have lost its data.
+    :ivar latent: the faults whose damage a replica may discover at any later time.
+    :ivar partition_from_group: a context manager that partitions a replica from another
+        group, or None if that is not supported.
+    :ivar entrances: the balancers' names, by the address that clients connect to.
     """
 
     faults: Mapping[str, tuple[Act, Act]]
@@ -59,31 +58,33 @@ class Hands(abc.ABC):
         """Start the cluster."""
 
     def stop(self) -> None:
-        """Stop it, as it should be stopped."""
+        """Stop the cluster cleanly."""
         self._cluster.stop()
 
     def judges_way(self) -> list[str]:
-        """What becomes the command behind it, whose connections are in the storm."""
+        """Return the command prefix that routes the live check through the faulty
+        network.
+        """
         return []
 
     def clear(self) -> None:  # noqa: B027 # not all hands have something to do
-        """End what troubles have left that could not be ended one by one."""
+        """Remove any faults that remain after the individual ones were healed."""
 
     def report(self) -> dict[str, int]:
-        """How often things happened that were not counted when they were begun."""
+        """Return counts of side effects, such as damaged messages."""
         return {}
 
     def suffered(self, given: Callable[[float], float]) -> list[str]:
-        """What went on that should have ended, by such a clock."""
+        """List the connections that stayed open after a damaged message."""
         return []
 
     @abc.abstractmethod
     def ask(self, command: str) -> dict[str, Any]:
-        """Do an admin command; return its reply, ``ok`` or ``error``."""
+        """Run an admin command and return its JSON reply, with ``ok`` or ``error``."""
 
 
 class OneProcess(Hands):
-    """Everything runs in one process, which is never hurt itself."""
+    """Injects faults by admin command into a cluster that runs in one process."""
 
     def __init__(self, cluster: Cluster, random: Random) -> None:
         db = cluster.folder / "db"
@@ -113,10 +114,11 @@ class OneProcess(Hands):
 
 
 class ProcessEach(Hands):
-    """Each replica has a process, and each process an admin port of its own: what must
-    be typed is typed at one that is not in trouble itself.
+    """Injects faults into a cluster with one process and admin port per replica.
 
-    :param network: all that they say to each other goes through it.
+    Admin commands go to a process that has no fault, if there is one.
+
+    :param network: carries all traffic between the processes.
     """
 
     losing = frozenset({"wipe", "damage", "old copy"})
@@ -176,7 +178,7 @@ class ProcessEach(Hands):
             each.what
             for each in self._network.suffered()
             if given(each.until) - given(each.since) > SUFFERED_SECONDS_MAX
-            # Who hangs ends nothing.
+            # A hung receiver cannot close the connection.
             and not self._outages.was_in_trouble(each.receiver, each.since, each.until)
         ]
 
@@ -184,7 +186,7 @@ class ProcessEach(Hands):
     def ask(self, command: str) -> dict[str, Any]:
         names = list(self._cluster.addresses)
         self._random.shuffle(names)
-        # Where nobody is well, some process may answer all the same.
+        # Try processes with faults last, since they may still reply.
         for name in sorted(names, key=self._outages.in_trouble):
             try:
                 _, place = self._network.admin(name)
@@ -225,8 +227,11 @@ class ProcessEach(Hands):
             self._disks.limit(name)
 
     def _start_with_room(self, name: str) -> None:
-        """Start one whose disk was full: it has stopped, unless it had little to
-        write. Its process goes on for the sake of its admin line."""
+        """Free a replica's disk and restart its process.
+
+        The replica has usually stopped by now, but its process keeps running to serve
+        the admin port.
+        """
         self._disks.see_stop(name)
         self._cluster.kill(name)
         self._disks.make_room(name)
@@ -240,13 +245,13 @@ class ProcessEach(Hands):
 
 
 def insist(hands: Hands, command: str) -> None:
-    """Do an admin command for certain, whoever is in the way of it."""
+    """Retry an admin command until it succeeds."""
     replies: list[dict[str, Any]] = []
 
     def done() -> bool:
         reply = hands.ask(command)
         replies.append(reply)
-        # A conflict: a try that nobody has answered has done it.
+        # On a retry, a conflict means that an earlier attempt succeeded.
         return "ok" in reply or (
             len(replies) > 1 and reply["error"]["code"] == "conflict"
         )

@@ -1,4 +1,4 @@
-"""Customers whose histories are judged: ``cartnet check --live`` beside the storm."""
+"""Runs ``cartnet check --live`` during a storm."""
 
 from __future__ import annotations
 
@@ -10,17 +10,18 @@ from pathlib import Path
 from typing import Final
 
 CALM_SECONDS: Final = 5.0
-"""So long after the storm its customers go on, so that they see the healed shop."""
+"""The check runs this much longer than the storm, so that it sees the healed shop."""
 
 VERDICT_SECONDS_MAX: Final = 240.0
-"""So long after all was healed it has its answers, and has thought about them."""
+"""How long to wait for the check's result after all faults are healed."""
 
 
 class Judge:
-    """Shops while it is entered, and says afterwards whether what it was told can be.
+    """A context manager that runs the live check in the background.
 
-    :param folder: the cluster's; ``history.jsonl`` and ``report.html`` are put there.
-    :param way: a command that becomes the command behind it.
+    :param folder: the cluster's folder, which receives ``history.jsonl`` and
+        ``report.html``.
+    :param wrapper: a command prefix that execs the rest of the command line.
     """
 
     def __init__(
@@ -52,9 +53,9 @@ class Judge:
         self._process.wait()
 
     def check(self) -> None:
-        """Hear the verdict.
+        """Wait for the check to finish.
 
-        :raises AssertionError: it found something, or came to no end.
+        :raises AssertionError: it found a violation or timed out.
         """
         assert self._process is not None
         try:

@@ -1,5 +1,4 @@
-"""What is done to the network: cuts both ways and one way, delay, loss, damage, and
-messages between members that come twice, late, and in another order."""
+"""Network faults: partitions, and delayed, lost, damaged or duplicated messages."""
 
 from __future__ import annotations
 
@@ -25,11 +24,10 @@ NONE: Final = Weather()
 
 
 class Links:
-    """Gets the connections of replicas into trouble, and out of it again.
+    """Starts and ends faults on a replica's connections.
 
-    :ivar faults: how to begin and how to end each, by its name.
-
-    :param groups: every group's replicas.
+    :ivar faults: the actions that start and end each fault, by fault name.
+    :param groups: the replica names of each group.
     """
 
     def __init__(
@@ -74,7 +72,7 @@ class Links:
                 share = self._random.choice(LOST_SHARES)
                 return _both(name, everybody), Weather(lost=share)
             case "garbled":
-                # A client is told of a bad line, and may go on.
+                # Spare clients: their connections stay open after a bad line.
                 replicas = [each for each in everybody if each not in OUTSIDE]
                 return _both(name, replicas), Weather(damaged=DAMAGED_SHARE)
             case "doubled" | "overtaken" | "replayed":
@@ -83,15 +81,18 @@ class Links:
                 return _both(name, everybody), NONE
 
     def _heal(self, directions: list[Direction], weather: Weather) -> None:
-        """What was held comes late, or never; who got damaged messages shall have
-        ended their connections themselves."""
+        """End a fault, either delivering the held messages or resetting the
+        connections.
+
+        Never reset after damage, because the receiver has to close those connections
+        itself.
+        """
         resets = not weather.damaged and self._random.random() < 0.5
         self._network.end(directions, weather, resets=resets or weather is NONE)
 
     @contextmanager
     def estranged(self, name: str, group: str) -> Iterator[None]:
-        """While it is entered a replica cannot reach another group, or is not reached
-        by it, or both."""
+        """Partition a replica from another group, in one direction or both."""
         others = self._groups[group]
         directions = self._random.choice([_to(name, others), _from(others, name)])
         if self._random.random() < 0.5:
@@ -103,7 +104,7 @@ class Links:
             self._heal(directions, HELD)
 
     def _others(self, name: str) -> list[str]:
-        """Everybody else, and people for a balancer."""
+        """Return all other replicas and, for a balancer, the clients."""
         others = [each for group in self._groups.values() for each in group]
         others.remove(name)
         return (
@@ -111,7 +112,7 @@ class Links:
         )
 
     def _fellows(self, name: str) -> list[str]:
-        """The others of its group."""
+        """Return the other members of a replica's group."""
         (group,) = (group for group in self._groups.values() if name in group)
         return [each for each in group if each != name]
 

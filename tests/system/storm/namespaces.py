@@ -1,10 +1,9 @@
-"""A network of the kernel's own: each replica's process in a network namespace, with
-an address and a cable to a router, which loses packets where it is told to.
+"""A faulty network built from network namespaces and a router that drops packets.
 
-So connections do what they do where packets are lost: they wait, and send again later
-and later. And each process has a file system of its own for its data, which can be
-full. It takes a process that may make namespaces and is alone in its own
-(:func:`command_alone`).
+Each replica's process has its own namespace and address, so TCP reacts to packet loss
+as it really does, with exponential backoff. Each also has its own file system, which
+can be filled. The test process must be allowed to create namespaces and must run in
+isolated ones (:func:`command_alone`).
 """
 
 from __future__ import annotations
@@ -21,19 +20,18 @@ from typing import Final
 from tests.system.storm.network import Damage, Direction, Weather
 
 ALONE: Final = "STORM_ALONE"
-"""Set in the environment of a process that has namespaces to itself."""
+"""The environment variable that marks a process running in isolated namespaces."""
 
 UNSHARES: Final = (["unshare", "-nm"], ["unshare", "-Urnm"])
 SECRET: Final = "of a storm off loopback"
 PASSWORD: Final = "of the operator in a storm"
 DISK_MIB: Final = 256
 HOSTS: Final = [f"10.77.{100 + n}.2" for n in range(100)]
-"""The addresses of replicas, in their order as text, too."""
+"""The replicas' addresses. Their numeric and textual orders are the same."""
 
 
 def command_alone(command: Sequence[str]) -> list[str] | None:
-    """A command that runs another one in namespaces of its own; None where this
-    machine does not let that be done."""
+    """Wrap a command to run in new namespaces; return None if not allowed."""
     for unshare in UNSHARES:
         trial = [*unshare, "sh", "-c", f"{PREPARE} && ip netns add trial"]
         with contextlib.suppress(FileNotFoundError):
@@ -46,7 +44,7 @@ def command_alone(command: Sequence[str]) -> list[str] | None:
 
 
 PREPARE: Final = (
-    # Where `ip` keeps the names of namespaces: nobody else shall see them.
+    # A private /run hides the namespace names that `ip` stores there.
     "mount -t tmpfs none /run && ip link set lo up"
     " && echo 1 > /proc/sys/net/ipv4/ip_forward"
 )
@@ -57,10 +55,11 @@ def is_alone() -> bool:
 
 
 class Namespaces:
-    """The router, and a namespace for each replica.
+    """A router and one network namespace per replica.
 
-    :param addresses: those of the replicas, each at another of :data:`HOSTS`, by name.
-    :param folder: for the sockets of admin lines.
+    :param addresses: the replicas' addresses by name, each on a different host from
+        :data:`HOSTS`.
+    :param folder: the folder for the admin sockets.
     """
 
     kinds: Sequence[str] = ("cut off", "deaf", "mute", "parted", "one way")
@@ -94,8 +93,10 @@ class Namespaces:
         (self._db / "operator-password").write_text(PASSWORD)
 
     def stop(self) -> None:
-        """All of it ends with the last process in it; what the replicas leave is put
-        where tools look for it."""
+        """Copy the replicas' files to the data folder and unmount their disks.
+
+        The namespaces disappear when their last process exits.
+        """
         for name in self._hosts:
             disk = self.files(name)
             for path in disk.iterdir():
@@ -104,23 +105,24 @@ class Namespaces:
             _run("umount", str(disk))
 
     def way(self, dialer: str) -> list[str]:
-        """What becomes the command behind it, at its place in this network."""
+        """Return the command prefix that runs a process in ``dialer``'s namespace."""
         if dialer not in self._hosts:
             return []
-        # That has mounts of its own, too: there the data folder is the disk.
+        # `ip netns exec` also creates a mount namespace. Mount the replica's disk over
+        # the data folder there.
         mount = f'mount --bind {self.files(dialer)} {self._db} && exec "$@"'
         return ["ip", "netns", "exec", dialer, "sh", "-c", mount, "sh"]
 
     def files(self, name: str) -> Path:
-        """Where a replica's files are, seen from outside: a file system of its own."""
+        """Return the mount point of a replica's disk, as seen by the test."""
         return self._disks / name
 
     def entrances(self, names: Iterable[str]) -> dict[str, str]:
-        """Where people find replicas: their names by address."""
+        """Return the replicas' names, by the address that clients connect to."""
         return {self._addresses[name]: name for name in names}
 
     def admin(self, name: str) -> tuple[str, str]:
-        """A replica's admin line, for its process and for others."""
+        """Return the endpoint and the socket path of a replica's admin port."""
         path = str(self._folder / f"{name}.admin")
         return f"unix:{path}", path
 
@@ -134,7 +136,7 @@ class Namespaces:
     def end(
         self, directions: Iterable[Direction], weather: Weather, *, resets: bool
     ) -> None:
-        """Let packets pass again; no network resets connections for that."""
+        """Let packets pass again. This network ignores ``resets``."""
         for direction in directions:
             self._cut[direction] -= 1
             if not self._cut[direction]:

@@ -1,4 +1,4 @@
-"""What a network between replicas has to let be done to it."""
+"""The interface of a network that can inject faults between replicas."""
 
 from __future__ import annotations
 
@@ -11,23 +11,23 @@ from typing import Final, Protocol, TypeAlias
 CLIENTS: Final = "clients"
 JUDGE: Final = "judge"
 OUTSIDE: Final = (CLIENTS, JUDGE)
-"""Those of the people outside who dial balancers."""
+"""The clients outside the cluster that connect to balancers."""
 
 Direction: TypeAlias = "tuple[str, str]"
-"""A sender's and a receiver's name, whoever of them has dialled."""
+"""The names of a sender and a receiver, regardless of which opened the connection."""
 
 
 @dataclass(frozen=True, eq=False)
 class Weather:
-    """What happens to the messages of one direction; each fault is one of its own.
+    """One fault that affects the messages in a direction. Compared by identity.
 
-    :ivar held: nothing passes until the fault ends.
-    :ivar delay_seconds_max: each takes up to so much longer.
-    :ivar lost: of so many messages one is lost, with the rest of its connection.
-    :ivar damaged: of so many messages one is damaged.
-    :ivar doubled: of so many messages between members one comes twice.
-    :ivar overtaken: of so many of those one comes after others that were sent later.
-    :ivar replayed: with so many of those an old one comes once more, late.
+    :ivar held: no message passes until the fault ends.
+    :ivar delay_seconds_max: the maximum extra delay of each message.
+    :ivar lost: the probability that a message is lost, together with its connection.
+    :ivar damaged: the probability that a message is damaged.
+    :ivar doubled: the probability that a Raft message is delivered twice.
+    :ivar overtaken: the probability that a Raft message arrives after later ones.
+    :ivar replayed: the probability that a Raft message triggers a replay of an old one.
     """
 
     held: bool = False
@@ -41,10 +41,10 @@ class Weather:
 
 @dataclass(frozen=True)
 class Damage:
-    """A damaged message whose receiver did not end the connection soon.
+    """A damaged message whose receiver did not close the connection promptly.
 
-    :ivar since: when it was delivered, ``until`` when its connection ended, or now, in
-        seconds of the script's clock.
+    :ivar since: when the message was delivered, on the monotonic clock.
+    :ivar until: when the connection closed, or the current time if it is still open.
     """
 
     what: str
@@ -54,11 +54,11 @@ class Damage:
 
 
 class Network(Protocol):
-    """A network that can be had to order.
+    """A network that can inject faults.
 
-    :ivar kinds: the faults that it can have, of :mod:`tests.system.storm.links`.
-    :ivar outside: the people outside whose connections can be troubled, too.
-    :ivar counts: what happened in it, how often.
+    :ivar kinds: the supported faults from :mod:`tests.system.storm.links`.
+    :ivar outside: the clients whose connections can also have faults.
+    :ivar counts: the number of times that each effect occurred.
     """
 
     kinds: Sequence[str]
@@ -66,34 +66,35 @@ class Network(Protocol):
     counts: Counter[str]
 
     def start(self) -> None:
-        """Be there, before anybody dials."""
+        """Set up the network. Call this before starting any process."""
 
     def stop(self) -> None:
-        """End, once nobody needs it any more."""
+        """Tear down the network after all processes have stopped."""
 
     def way(self, dialer: str) -> list[str]:
-        """What becomes the command behind it, at its place in this network."""
+        """Return the command prefix that attaches a process to this network."""
 
     def entrances(self, names: Iterable[str]) -> dict[str, str]:
-        """Where people find replicas: their names by address."""
+        """Return the replicas' names, by the address that clients connect to."""
 
     def admin(self, name: str) -> tuple[str, str | int]:
-        """A replica's admin line: its process's endpoint, and where that is found."""
+        """Return a replica's admin endpoint, and its port or socket path."""
 
     def files(self, name: str) -> Path:
-        """Where a replica's files are, seen from outside."""
+        """Return the folder of a replica's files, as seen by the test."""
 
     def begin(self, directions: Iterable[Direction], weather: Weather) -> None:
-        """Trouble all messages in these directions."""
+        """Apply a fault to all messages in these directions."""
 
     def end(
         self, directions: Iterable[Direction], weather: Weather, *, resets: bool
     ) -> None:
-        """Let messages pass again: those that were held, or, where it ``resets``, only
-        those of new connections."""
+        """End a fault. Deliver the held messages, or reset the connections if
+        ``resets``.
+        """
 
     def clear(self) -> None:
-        """End all faults there are."""
+        """End all faults."""
 
     def suffered(self) -> list[Damage]:
-        """The damaged messages whose connections went on for a while."""
+        """Return the damaged messages whose connections stayed open for a while."""

@@ -1,4 +1,4 @@
-"""What the script has done to the replicas, and what that excuses."""
+"""Records the injected faults and derives when each group may be unavailable."""
 
 from __future__ import annotations
 
@@ -11,21 +11,24 @@ from operator import itemgetter
 from typing import Final, NamedTuple
 
 ELECTION_SECONDS_MAX: Final = 2.0
-"""What an election may take, seen by a client, after the leader's trouble has begun or
-a majority is back: a follower campaigns after at most 0.9 s without a leader (the
-election timeout, two ranks, jitter), a vote that fails costs a round more, and a
-balancer takes up to 1 s to give up on a leader that hangs."""
+"""The longest election, as a client sees it, after the leader fails or a majority
+returns. A follower campaigns after at most 0.9 s without a leader (the election
+timeout, two ranks and jitter), a failed vote costs another round, and a balancer takes
+up to 1 s to abandon a hung leader.
+"""
 
 SERVING_SECONDS_MAX: Final = 5.0
-"""So long after a majority runs and is reachable again its group accepts writes."""
+"""A group must accept writes within this time once a majority is running and reachable.
+"""
 
 RETURN_SECONDS_MAX: Final = SERVING_SECONDS_MAX - ELECTION_SECONDS_MAX
-"""In which a replica votes whose trouble is over, if its file is what it was: then it
-counts whether it does or not. One that has lost its file has to be admitted first."""
+"""A healed replica with an intact file must vote within this time, and counts as back
+afterwards even if it does not. A replica that lost its file has to be admitted first.
+"""
 
 
 class Window(NamedTuple):
-    """A time, in seconds of the script's clock."""
+    """A time interval, in seconds on the monotonic clock."""
 
     begin: float
     end: float
@@ -33,12 +36,12 @@ class Window(NamedTuple):
 
 @dataclass
 class Change:
-    """Something that the script did.
+    """One action of the fault injector.
 
-    :ivar by: by how much the number of the group's replicas in trouble changed.
-    :ivar electing: it may have brought about an election by itself.
-    :ivar healed_at: of a replica that is back: when its trouble was over, if nothing
-        else can have kept it away since.
+    :ivar by: the change in the number of the group's faulty replicas.
+    :ivar electing: whether the action may have caused an election.
+    :ivar healed_at: for a replica that is back, when its fault was healed. None if
+        something else may have delayed its return.
     """
 
     at: float
@@ -49,7 +52,7 @@ class Change:
     healed_at: float | None = None
 
     def counts_at(self, given: Callable[[float], float]) -> float:
-        """From when on it counts, by such a clock."""
+        """Return the time at which the change takes effect, on ``cpu_clock``."""
         at = given(self.at)
         if self.healed_at is None:
             return at
@@ -57,12 +60,13 @@ class Change:
 
 
 class Outages:
-    """The script's own knowledge: who is in trouble, from just before it begins until
-    the replica has been seen to vote again, or should have been.
+    """Tracks which replicas are faulty, according to the fault injector.
 
-    :ivar changes: all that was done, in order.
+    A replica is faulty from just before its fault starts until it is seen to vote
+    again, or should have been.
 
-    :param groups: every group's replicas.
+    :ivar changes: all actions, in order.
+    :param groups: the replica names of each group.
     """
 
     def __init__(
@@ -80,22 +84,21 @@ class Outages:
         self._troubles: dict[str, list[Window]] = {name: [] for name in self._group_of}
         self._estranged: list[tuple[frozenset[str], Window]] = []
 
-    # --- what is done -----------------------------------------------------------------
+    # --- Recording ---
 
     def begin(self, fault: str, name: str) -> Change:
-        """A replica's trouble is about to begin. Unless it turns out not to have led,
-        that is an election."""
+        """Record the start of a fault, assuming that it causes an election."""
         with self._lock:
             self._began[name] = self._clock()
             return self._change(name, f"{fault} {name}", by=1, electing=True)
 
     def heal(self, name: str) -> None:
-        """A replica's trouble is over, and its file is what it was before."""
+        """Record that a fault was healed and left the replica's file intact."""
         with self._lock:
             self._healed[name] = self._clock()
 
     def end(self, name: str) -> Change:
-        """A replica votes again."""
+        """Record that a replica votes again."""
         with self._lock:
             window = Window(self._began.pop(name), self._clock())
             self._troubles[name].append(window)
@@ -104,15 +107,17 @@ class Outages:
             return change
 
     def move(self, group: str, name: str) -> Change:
-        """A group's office is about to be moved, or has just been."""
+        """Record a leadership transfer. Call this both before and after it."""
         with self._lock:
             what = f"transfer {group} {name}"
             return self._change(name, what, by=0, electing=True)
 
     @contextmanager
     def estranged(self, name: str, group: str) -> Iterator[None]:
-        """While it is entered one of a group's replicas may be kept from another
-        group: what needs both groups may have to wait."""
+        """Record a partition between a replica and another group.
+
+        Calls that need both groups may have to wait while the context is active.
+        """
         mine = self._group_of[name]
         with self._lock:
             what = f"{name} is kept from {group}"
@@ -130,7 +135,7 @@ class Outages:
             self._change(name, what, by=0, electing=False)
 
     def others(self, group: str) -> list[str]:
-        """All groups but one."""
+        """Return all groups except ``group``."""
         return [each for each in self._groups if each != group]
 
     def _change(self, name: str, what: str, *, by: int, electing: bool) -> Change:
@@ -138,13 +143,13 @@ class Outages:
         self.changes.append(Change(self._clock(), group, what, by, electing))
         return self.changes[-1]
 
-    # --- what that means --------------------------------------------------------------
+    # --- Queries ---
 
     def in_trouble(self, name: str) -> bool:
         return name in self._began
 
     def was_in_trouble(self, name: str, begin: float, end: float) -> bool:
-        """Whether a replica was in trouble at some time between two instants."""
+        """Return whether a replica was faulty at any time in an interval."""
         with self._lock:
             began = self._began.get(name, end)
             return began < end or any(
@@ -155,7 +160,7 @@ class Outages:
     def was_anybody_in_trouble(
         self, groups: Iterable[str], begin: float, end: float
     ) -> bool:
-        """Whether a replica of these groups was in trouble between two instants."""
+        """Return whether any replica of these groups was faulty in an interval."""
         return any(
             self.was_in_trouble(name, begin, end)
             for group in groups
@@ -165,10 +170,10 @@ class Outages:
     def without_majority(
         self, group: str, given: Callable[[float], float] = float
     ) -> list[Window]:
-        """When too many of a group's replicas were in trouble.
+        """Return the intervals in which a group had no healthy majority.
 
-        :param given: the clock by which replicas have to be back, and which the
-            windows are of.
+        :param cpu_clock: the clock for the replicas' deadlines and the returned
+            intervals.
         """
         size = len(self._groups[group])
         windows: list[Window] = []
@@ -187,7 +192,7 @@ class Outages:
         return windows
 
     def returns(self, given: Callable[[float], float] = float) -> list[float]:
-        """How long after their trouble replicas voted that still had their files."""
+        """Return the seconds that each healed, intact replica took to vote."""
         with self._lock:
             return [
                 given(change.at) - given(change.healed_at)
@@ -198,12 +203,13 @@ class Outages:
     def unavailable(
         self, group: str, given: Callable[[float], float] = float
     ) -> list[Window]:
-        """When a group may have been without a leader: it had no majority, or was
-        electing after that or for another cause. What is done in the middle of an
-        election may cost another one.
+        """Return the intervals in which a group may have had no leader.
 
-        :param given: the clock by which elections have to be in time, and which the
-            windows are of.
+        These are the times without a majority and the elections. Any action during an
+        election may cause another one.
+
+        :param cpu_clock: the clock for the elections' deadlines and the returned
+            intervals.
         """
         windows = self.without_majority(group, given)
         regained = {window.end for window in windows}
@@ -217,8 +223,11 @@ class Outages:
     def apart(
         self, groups: Set[str], given: Callable[[float], float] = float
     ) -> list[Window]:
-        """When two groups that a call needs could not speak, and had not got over it;
-        balancers speak with every group."""
+        """Return the intervals in which two of ``groups`` were partitioned or
+        recovering.
+
+        The balancers always count as one of the groups.
+        """
         needed = groups | {"lb"}
         with self._lock:
             return [
@@ -228,14 +237,14 @@ class Outages:
             ]
 
     def last_changes(self, groups: Iterable[str], before: float) -> list[Change]:
-        """The last thing that was done to each group before an instant."""
+        """Return the last action on each group before a given time."""
         latest = {change.group: change for change in self.changes if change.at < before}
         return [latest[group] for group in sorted(groups) if group in latest]
 
     def _changes_of(
         self, group: str, given: Callable[[float], float]
     ) -> list[tuple[float, Change]]:
-        """What was done to a group, by when it counts."""
+        """Return the actions on a group, sorted by when they take effect."""
         with self._lock:
             changes = [
                 (change.counts_at(given), change)
@@ -246,7 +255,7 @@ class Outages:
 
 
 def merged(windows: Iterable[Window]) -> list[Window]:
-    """The same time in windows that neither overlap nor touch, in order."""
+    """Merge overlapping or adjacent intervals, and sort them."""
     found: list[Window] = []
     for window in sorted(windows):
         if found and window.begin <= found[-1].end:

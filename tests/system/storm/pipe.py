@@ -1,4 +1,4 @@
-"""A connection through the proxy: two ends, and a direction from each to the other."""
+"""One proxied connection: two sockets, and a message stream in each direction."""
 
 from __future__ import annotations
 
@@ -20,30 +20,32 @@ if TYPE_CHECKING:
     from tests.system.storm.proxy import Proxy
 
 HELD_BYTES_MAX: Final = 1024 * 1024
-"""Of what waits in one direction of a connection; then nothing more is read."""
+"""Reading pauses when more than this is buffered in one direction."""
 
 SUPERVISOR: Final = b'"purpose":"supervisor"'
-"""In the hello of a connection that carries the script's own admin commands: it is
-spared all faults."""
+"""Marks the hello of a connection that carries the test's admin commands. Such
+connections get no faults.
+"""
 
 MESSAGE: Final = b'{"type":'
-"""So begins what members of a group say to each other, after their hellos. The next
-life of either has another connection: nobody gets what was not said to them."""
+"""The prefix of Raft messages, which follow the handshake. A restarted replica uses a
+new connection, so replays never reach a different incarnation.
+"""
 
 KEPT: Final = 50
-"""Of those the last ones of a connection may be played again."""
+"""The number of recent Raft messages per connection that can be replayed."""
 
 OVERTAKEN_SECONDS_MAX: Final = 0.2
 REPLAYED_SECONDS_MAX: Final = 2.0
-"""How much later they come, or come again."""
+"""The maximum delays of reordered and replayed messages."""
 
 
 class Pipe:
-    """One connection that was accepted and the one that it is passed on by.
+    """An accepted connection and the outgoing connection that it is forwarded to.
 
-    :ivar ends: the dialer's, then that of whom it dialled.
-    :ivar spared: it has no faults.
-    :ivar directions: of the first end's messages, then of the second's.
+    :ivar ends: the client's end, then the server's end.
+    :ivar spared: whether the connection is exempt from faults.
+    :ivar directions: client to server, then server to client.
     """
 
     def __init__(self, proxy: Proxy, dialer: str, name: str) -> None:
@@ -63,13 +65,13 @@ class Pipe:
             stream.pump()
 
     def reset(self) -> None:
-        """End both connections at once, as nobody can overhear."""
+        """Reset both connections."""
         for end in self.ends:
             end.reset()
         self.proxy.ended(self)
 
     def lost(self) -> None:
-        """One of them has ended."""
+        """Handle the loss of either connection."""
         self.proxy.repaired(self)
         if not any(end.open for end in self.ends):
             self.proxy.ended(self)
@@ -139,7 +141,8 @@ class End(asyncio.Protocol):
             try:
                 self.transport.write_eof()
             except OSError:
-                # It was reset, and is about to be told.
+                # The peer has reset the connection, but asyncio has not reported it
+                # yet.
                 self.reset()
             self._close_if_over()
 
@@ -163,11 +166,11 @@ class End(asyncio.Protocol):
 
 
 class Waiting(NamedTuple):
-    """What is to be passed on.
+    """A message waiting to be forwarded.
 
-    :ivar due: when, in seconds of the loop's clock.
-    :ivar damage: what was done to it.
-    :ivar again: it has been passed on before.
+    :ivar due: when to forward it, on the event loop's clock.
+    :ivar damage: a description of the damage done to it, if any.
+    :ivar again: whether it is a duplicate.
     """
 
     due: float
@@ -177,7 +180,7 @@ class Waiting(NamedTuple):
 
 
 class Stream:
-    """One direction of one connection: messages, then its end."""
+    """One direction of a connection: its messages, followed by its close."""
 
     def __init__(self, pipe: Pipe, direction: Direction, source: End, to: End) -> None:
         self._pipe = pipe
@@ -213,7 +216,7 @@ class Stream:
                 line, damage = self._damage(line)
             if whole.startswith(MESSAGE):
                 late += self._mix_up(whole, weather)
-        # What was said before stays before it, but for what comes late.
+        # Preserve the order of messages, except those that are reordered on purpose.
         self._due = max(self._due, self._loop.time() + delay)
         self._wait(Waiting(self._due + late, line, damage))
         if whole.startswith(MESSAGE):
@@ -224,7 +227,7 @@ class Stream:
         self._waiting_bytes += len(waiting.line)
 
     def _mix_up(self, line: bytes, weather: Weather) -> float:
-        """Let old messages come once more, and this one too; return how late it is."""
+        """Randomly replay, duplicate or reorder; return this message's extra delay."""
         counts, random = self._pipe.proxy.counts, self._pipe.proxy.random
         if random.random() < weather.replayed and self._said:
             counts["messages replayed"] += 1
@@ -246,7 +249,7 @@ class Stream:
         return () if self._pipe.spared else self._pipe.proxy.weather(self._direction)
 
     def _lose(self, line: bytes) -> None:
-        """Lose a message and what would follow; at times half of it arrives."""
+        """Drop a message and the connection. Half of the message may arrive."""
         counts, random = self._pipe.proxy.counts, self._pipe.proxy.random
         counts["connections lost with a message"] += 1
         if random.random() < 0.5 and self._to.transport is not None:
@@ -255,7 +258,7 @@ class Stream:
         self._pipe.reset()
 
     def _damage(self, line: bytes) -> tuple[bytes, str]:
-        """Make of a message what is none, whoever reads it; say what was done."""
+        """Make a message invalid; return it with a description of the damage."""
         counts, random = self._pipe.proxy.counts, self._pipe.proxy.random
         kind = random.choice(["garbled", "truncated", "oversized"])
         counts[f"messages {kind}"] += 1
@@ -263,7 +266,7 @@ class Stream:
         at = random.randrange(1, max(2, len(line) - 1))
         match kind:
             case "garbled":
-                # No UTF-8 has this byte.
+                # This byte never occurs in UTF-8.
                 return line[:at] + b"\xff" + line[at + 1 :], what
             case "truncated":
                 return line[:at] + b"\n", what
@@ -271,8 +274,7 @@ class Stream:
                 return line[:at] + b"x" * LINE_BYTES_MAX + line[at:], what
 
     def finish(self, last: Callable[[End], None]) -> None:
-        """The sender has said its last; its receiver hears of it in its turn, and of
-        nothing once more."""
+        """Drop pending duplicates, and close after the remaining messages."""
         self._waiting = deque(each for each in self._waiting if not each.again)
         if self._rest:
             due = self._waiting[-1].due if self._waiting else 0.0
@@ -283,7 +285,7 @@ class Stream:
         self.pump()
 
     def pump(self) -> None:
-        """Pass on what is due."""
+        """Forward the messages that are due."""
         if not any(weather.held for weather in self._weather()):
             self._pass_on()
         if self._source.transport is not None and self._last is None:

@@ -1,11 +1,12 @@
-"""A network that can be had to order: a TCP proxy that knows where messages end.
+"""A faulty network implemented as a TCP proxy that knows message boundaries.
 
-Whoever dials does so by a host of their own (``127.77.0.N``), where the proxy listens
-at the port of everybody there is; so that it knows who sends to whom. A direction is
-from a sender to a receiver, whoever of them has dialled. What TCP promises it keeps:
-bytes come in order and once, or the connection ends. The exceptions are messages that
-it damages on purpose, so that anybody can tell, and whole messages between members of a
-group, which have to bear that they come twice, late or in another order.
+Each process connects through its own proxy host (``127.77.0.N``), where the proxy
+listens on every replica's port. That tells the proxy the sender and the receiver.
+
+The proxy keeps TCP's guarantee that bytes arrive once and in order, or the connection
+closes, with two exceptions. It damages some messages in ways that are always
+detectable. It also duplicates, delays and reorders whole Raft messages, which Raft has
+to tolerate.
 """
 
 from __future__ import annotations
@@ -27,15 +28,15 @@ from tests.system.storm.pipe import End, Pipe
 LAST_SECONDS: Final = 0.05
 
 SOON_SECONDS: Final = 1.0
-"""Who ends a connection sooner, after a damaged message, is not remembered."""
+"""A connection that closes within this time after a damaged message is not reported."""
 
 
 class Proxy:
-    """Listens for all dialers in a thread of its own.
+    """The proxy, which runs in its own thread.
 
-    :ivar counts: connections that were passed on, and messages by what became of them.
-    :param addresses: everybody who is dialled, by name.
-    :param folder: the cluster's.
+    :ivar counts: the number of forwarded connections, and of messages with each fault.
+    :param addresses: the replicas' real addresses, by name.
+    :param folder: the cluster's folder.
     """
 
     kinds: Sequence[str] = (
@@ -50,8 +51,9 @@ class Proxy:
     ) -> None:
         self.counts: Counter[str] = Counter()
         self._damaged: dict[Pipe, tuple[float, str, str]] = {}
-        """Connections that go on after a damaged message: since when, who got it, and
-        what it was."""
+        """The connections still open after a damaged message, with its time, receiver
+        and description.
+        """
         self._suffered: list[Damage] = []
         self.random = random
         dialers = [*addresses, *OUTSIDE]
@@ -77,14 +79,14 @@ class Proxy:
     def stop(self) -> None:
         async def end() -> None:
             self._is_over = True
-            # Who is just being accepted needs the server for a moment.
+            # A connection that is being accepted still needs its server.
             await asyncio.sleep(LAST_SECONDS)
             for server in self._servers:
                 server.close()
             for pipe in list(self._pipes):
                 pipe.reset()
             await asyncio.gather(*self._dialling, return_exceptions=True)
-            # What was ended hears of it in the next rounds.
+            # Let the event loop deliver the close callbacks.
             await asyncio.sleep(LAST_SECONDS)
 
         self._do(end())
@@ -93,23 +95,25 @@ class Proxy:
         self.loop.close()
 
     def way(self, dialer: str) -> list[str]:
-        """What becomes the command behind it, but dials by way of the proxy."""
+        """Return the command prefix that routes a process's connections through the
+        proxy.
+        """
         return [sys.executable, detour.__file__, self._hosts[dialer]]
 
     def entrances(self, names: Iterable[str]) -> dict[str, str]:
-        """Where people find replicas: their names by address."""
+        """Return the replicas' names, by the address that clients connect to."""
         return {f"{self._hosts[CLIENTS]}:{self._ports[name]}": name for name in names}
 
     def admin(self, name: str) -> tuple[str, int]:
-        """A replica's admin line, which nothing troubles."""
+        """Return a replica's admin endpoint and port, which are not proxied."""
         port = self._admin_ports[name]
         return f"tcp:{port}:interface=127.0.0.1", port
 
     def files(self, name: str) -> Path:
-        """Where a replica's files are: with all others'."""
+        """Return the data folder, which all replicas share."""
         return self._folder / "db"
 
-    # --- faults -----------------------------------------------------------------------
+    # --- Faults ---
 
     def begin(self, directions: Iterable[Direction], weather: Weather) -> None:
         async def begin() -> None:
@@ -121,8 +125,9 @@ class Proxy:
     def end(
         self, directions: Iterable[Direction], weather: Weather, *, resets: bool
     ) -> None:
-        """Let messages pass again: those that were held, or, where it ``resets``, only
-        those of new connections."""
+        """End a fault. Deliver the held messages, or reset the connections if
+        ``resets``.
+        """
 
         async def end() -> None:
             ended = set(directions)
@@ -138,7 +143,7 @@ class Proxy:
         self._do(end())
 
     def clear(self) -> None:
-        """End all faults there are."""
+        """End all faults."""
 
         async def clear() -> None:
             self._faults.clear()
@@ -148,11 +153,11 @@ class Proxy:
         self._do(clear())
 
     def weather(self, direction: Direction) -> Sequence[Weather]:
-        """The faults that a direction has."""
+        """Return the active faults of a direction."""
         return self._faults[direction]
 
     def suffered(self) -> list[Damage]:
-        """The damaged messages whose connections went on for a while, or do."""
+        """Return the damaged messages whose connections stayed open."""
 
         async def suffered() -> list[Damage]:
             now = self.loop.time()
@@ -166,7 +171,7 @@ class Proxy:
         found: list[Damage] = self._do(suffered())
         return found
 
-    # --- connections ------------------------------------------------------------------
+    # --- Connections ---
 
     def _do(self, what: Any) -> Any:
         return asyncio.run_coroutine_threadsafe(what, self.loop).result()
@@ -174,7 +179,7 @@ class Proxy:
     async def _listen(self) -> None:
         for dialer, host in self._hosts.items():
             for name, port in self._ports.items():
-                # A replica dials itself, too, where it leads.
+                # A leader also connects to its own port.
                 accept = self._accepting(dialer, name)
                 server = await self.loop.create_server(accept, host, port)
                 self._servers.append(server)
@@ -208,11 +213,11 @@ class Proxy:
         self.repaired(pipe)
 
     def damaged(self, pipe: Pipe, receiver: str, what: str) -> None:
-        """A connection goes on after a damaged message."""
+        """Record that a damaged message was delivered on a connection."""
         self._damaged.setdefault(pipe, (self.loop.time(), receiver, what))
 
     def repaired(self, pipe: Pipe) -> None:
-        """Somebody ends a connection."""
+        """Record that one side has closed a connection."""
         if pipe in self._damaged:
             since, receiver, what = self._damaged.pop(pipe)
             now = self.loop.time()

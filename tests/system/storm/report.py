@@ -1,4 +1,4 @@
-"""What a storm came to, for a person."""
+"""Formats the results of a storm."""
 
 from __future__ import annotations
 
@@ -16,19 +16,20 @@ from tests.system.storm.verdict import AWAY, Verdict
 from tests.system.storm.yardstick import Machine
 
 AVAILABILITY: Final = "availability is lost only without a majority, or electing"
-"""The one promise that a machine can break by being too busy."""
+"""The only guarantee that can fail merely because the machine is overloaded."""
 
 SHOWN_MAX: Final = 20
-"""Violations of availability that are shown; of more there is the number."""
+"""The number of availability violations to list. The rest are only counted."""
 
 
 @dataclass
 class Findings:
-    """What was promised, and whether it was kept.
+    """The guarantees that were checked, and their results.
 
-    :ivar kept: promises that were kept.
-    :ivar broken: what was found of those that were not.
-    :ivar machine: what the storm had of it; None for a storm that never was.
+    :ivar kept: the guarantees that held.
+    :ivar broken: a description of each guarantee that failed.
+    :ivar machine: the CPU time that was available, or None if the cluster did not
+        start.
     """
 
     kept: list[str] = field(default_factory=list)
@@ -37,7 +38,7 @@ class Findings:
 
     @contextmanager
     def holding(self, promise: str) -> Iterator[None]:
-        """Hold the body's assertions to a promise; go on whatever they find."""
+        """Record whether the block's assertions pass, and continue in either case."""
         try:
             yield
         except Exception as failure:
@@ -53,7 +54,7 @@ class Findings:
 def faults_table(
     counts: Mapping[str, Counter[str]], outages: Outages, since: float
 ) -> Iterator[str]:
-    """What was done to each group, and how long it had no majority."""
+    """Tabulate each group's faults and its time without a majority."""
     groups = list(counts)
     kinds = sorted({kind for each in counts.values() for kind in each})
     yield _row("done to", groups)
@@ -77,7 +78,7 @@ def _seconds(
 
 
 def calls_table(record: Record) -> Iterator[str]:
-    """What clients saw, attempt by attempt."""
+    """Tabulate the outcomes that clients saw, by call."""
     yield _row("asked for", [ANSWERED, *sorted(AWAY), LOST, "other", "slowest"])
     for call, outcomes in sorted(record.outcomes.items()):
         named = [outcomes[each] for each in (ANSWERED, *sorted(AWAY), LOST)]
@@ -87,7 +88,7 @@ def calls_table(record: Record) -> Iterator[str]:
 
 
 def judged(verdict: Verdict, record: Record) -> str:
-    """How many calls there were, and how they were judged."""
+    """Summarise how many calls were made and how they were classified."""
     total = sum(outcomes.total() for outcomes in record.outcomes.values())
     asked = [each for each in record.noted if not verdict.says_nothing(each)]
     excused = sum(verdict.excused_seconds(each) > 0 for each in asked)
@@ -100,7 +101,7 @@ def judged(verdict: Verdict, record: Record) -> str:
 
 
 def availability(verdict: Verdict, record: Record, outages: Outages) -> Iterator[str]:
-    """Each attempt that nothing excuses, with what had last been done."""
+    """Describe each availability violation, with the faults that preceded it."""
     found = list(verdict.violations(record.noted))
     for attempt, reason in found[:SHOWN_MAX]:
         yield _violation(attempt, reason, outages)
@@ -124,7 +125,7 @@ def _violation(attempt: Attempt, reason: str, outages: Outages) -> str:
 
 
 def _clock_time(at: float) -> str:
-    """An instant of the script's clock, as log files have it."""
+    """Format a monotonic time as a UTC time like those in the log files."""
     passed = time.monotonic() - at
     instant = datetime.fromtimestamp(time.time() - passed, UTC)
     return instant.strftime("%H:%M:%S.%f")[:-3] + "Z"

@@ -1,4 +1,4 @@
-"""Orders that several cancel, pay and pack at once, while the storm blows."""
+"""Clients that cancel, pay and pack the same order concurrently during a storm."""
 
 from __future__ import annotations
 
@@ -20,14 +20,13 @@ PAUSE_SECONDS: Final = 0.2
 
 
 class Returns(Client):
-    """Buys one unit after the other; two of the staff do with it what they like.
+    """Places orders, on each of which two staff clients act concurrently.
 
-    Of what was sold as much is back in stock as was cancelled, but for what was not fit
-    to be sold again.
+    In the end, the units of every cancelled order must be back in stock, unless they
+    were marked as broken.
 
-    :ivar orders: how each one stood when all had had their answers.
-
-    :param staff: two of them, who have not logged in yet.
+    :ivar orders: each order's state after both actions finished.
+    :param staff: two staff clients that are not logged in yet.
     """
 
     def __init__(
@@ -76,7 +75,7 @@ class Returns(Client):
         return (len(self.orders),)
 
     def verify(self, stock: int) -> None:
-        """Check that every order stayed as it was, and what is in stock."""
+        """Check that no order has changed since, and that the stock adds up."""
         self.check()
         with self.customer as customer:
             found = {order["id"]: order for order in customer.orders()}
@@ -93,13 +92,13 @@ class Returns(Client):
 
 
 def _is_back(order: dict[str, Any]) -> bool:
-    """Whether its line went back into stock, as its cancellation says."""
+    """Return whether the order was cancelled with restocking."""
     notes = [each["note"] for each in order["changes"] if each["what"] == "cancelled"]
     return notes == ["back"]
 
 
 def _unless_refused(call: Callable[..., Any], *args: Any) -> None:
-    """What the other one has made impossible is refused."""
+    """Make a call, ignoring a conflict with the other staff client's action."""
     try:
         call(*args)
     except Refused as refused:
@@ -108,7 +107,7 @@ def _unless_refused(call: Callable[..., Any], *args: Any) -> None:
 
 
 class ReturningMarket(Market):
-    """A market whose staff sees to one customer's orders."""
+    """A workload in which staff also process one customer's orders."""
 
     def __init__(self, *args: Any) -> None:
         super().__init__(*args)

@@ -1,4 +1,4 @@
-"""One storm, from an empty folder to what was found."""
+"""Runs one storm, from an empty folder to the findings."""
 
 from __future__ import annotations
 
@@ -35,19 +35,19 @@ from tests.system.storm.yardstick import GivenTime, Yardstick
 REPLICAS: Final = 3
 
 HEALING_SECONDS_MAX: Final = 30.0
-"""So long after the last trouble all replicas of a group show the same digest."""
+"""All replicas of a group must have the same digest this long after the last fault."""
 
 EXTRA: Final = "chaos = yes\n[timing]\nlog_kept = 300\n"
-"""A short log, so that snapshots are needed."""
+"""Keep the Raft log short, so that snapshots are needed."""
 
 
 @dataclass(frozen=True)
 class Options:
-    """What a storm is to be like.
+    """The parameters of a storm.
 
-    :ivar each: whether each replica has a process of its own.
-    :ivar shards: how many there are, of three replicas like the other groups.
-    :ivar namespaces: whether its network is the kernel's own instead of a proxy.
+    :ivar each: whether each replica has its own process.
+    :ivar shards: the number of shards. Every group has three replicas.
+    :ivar namespaces: whether to use network namespaces instead of the proxy.
     """
 
     seconds: float
@@ -64,9 +64,9 @@ class Options:
 
 
 class Storm:
-    """One storm over one cluster.
+    """One storm on one cluster.
 
-    :param findings: is told which promises the cluster keeps.
+    :param findings: receives the result of each check.
     """
 
     def __init__(self, cluster: Cluster, options: Options, findings: Findings) -> None:
@@ -97,7 +97,7 @@ class Storm:
         ]
 
     def run(self) -> Iterator[str]:
-        """Let it blow, and yield a report's lines."""
+        """Run the storm and yield the lines of its report."""
         holding = self._findings.holding
         with holding("every group gets a leader at the start"):
             self._hands.start()
@@ -139,9 +139,9 @@ class Storm:
             assert checked.returncode == 0, checked.stdout + checked.stderr
 
     def _shop(self, market: Market) -> float:
-        """What clients live through: the storm, the time after it, and the account.
+        """Run the clients during and after the faults, then verify their results.
 
-        Return when all digests were equal.
+        Return the time at which all digests were equal.
         """
         holding = self._findings.holding
         with self._judge, self._people(market):
@@ -217,8 +217,7 @@ def _network(cluster: Cluster, options: Options) -> Network:
 
 
 def blow(folder: Path, options: Options) -> tuple[list[str], Findings]:
-    """Let one storm blow over a new cluster in ``folder``; return the report's lines,
-    and what was found."""
+    """Run a storm on a new cluster in ``folder``; return the report and findings."""
     findings = Findings()
     lines: list[str] = []
     kind: dict[str, Any] = {"extra": EXTRA}

@@ -1,4 +1,4 @@
-"""Was availability lost only while a group had no majority or was electing?"""
+"""Checks that calls were slow or failed only during an election or lost majority."""
 
 from __future__ import annotations
 
@@ -13,37 +13,44 @@ from tests.system.storm.outages import ELECTION_SECONDS_MAX, Outages, Window, me
 INVENTORY: Final = "it"
 
 ASKING_FOR_ITEMS: Final = frozenset({"add_to_cart"})
-"""Calls that a balancer answers with the help of its copy of the inventory."""
+"""The calls for which a balancer needs its cached catalogue."""
 
 AWAY: Final = frozenset({"unavailable", "timeout"})
-"""How a balancer says that a group does not answer; no outage excuses another refusal
-for the time being."""
+"""The error codes for a group that does not respond. Outages excuse no other transient
+error.
+"""
 
 UNREMEMBERED: Final = frozenset({"logout"})
-"""Calls whose keys no log remembers. Where the answer is cut off on its way the session
-has ended, and whoever asks again cannot be told by whom: that is ``timeout``, at once,
-though the group is well."""
+"""The calls whose idempotency keys are not stored. If the response to a logout is lost,
+the session is gone and a retry cannot be attributed to a user. It fails at once with
+``timeout``, although the group is healthy.
+"""
 
 ANSWERED_SECONDS_MAX: Final = ELECTION_SECONDS_MAX
-"""A call that waits for longer beside all outages has met an election that nothing
-explains. Where the machine has nothing else to do an answer takes milliseconds."""
+"""A call that waits longer than this outside all outages indicates an unexplained
+election. On an idle machine a call takes milliseconds.
+"""
 
 REFUSED_SECONDS_MAX: Final = 0.5
-"""A balancer holds a call for the request timeout, 3 s, before it says that a group is
-away. That is more than an election, so that nearly all of it must lie in outages."""
+"""A balancer retries for the request timeout (3 s) before it reports a group as
+unavailable. That is longer than an election, so nearly all of that time must overlap
+outages.
+"""
 
 COPY_SECONDS_MAX: Final = 1.0
-"""In which a balancer has a copy of the inventory, once it is well."""
+"""The time that a healthy balancer needs to load the catalogue."""
 
 FAIR_SHARE: Final = 0.5
-"""Of its time a machine must have given at least so much for a refusal to say anything:
-where it gives less, a leader misses its majority's heartbeats and steps down."""
+"""An error counts only if at least this share of CPU time was available. With less, a
+leader misses heartbeat replies and steps down.
+"""
 
 
 class Verdict:
-    """Holds attempts against what the script had done when they were made.
+    """Compares attempts with the faults that were active at the time.
 
-    :param given: the clock by which elections and answers have to be in time.
+    :param cpu_clock: the clock on which the deadlines for elections and calls are
+        measured.
     """
 
     def __init__(
@@ -54,14 +61,14 @@ class Verdict:
         self._unavailable = cache(self._merged)
 
     def violations(self, attempts: Iterable[Attempt]) -> Iterator[tuple[Attempt, str]]:
-        """Those that are not excused, each with the reason why."""
+        """Yield each attempt that no outage excuses, with the reason."""
         for attempt in attempts:
             reason = self.judge(attempt)
             if reason:
                 yield attempt, reason
 
     def judge(self, attempt: Attempt) -> str:
-        """Say what is wrong with an attempt; nothing is the empty string."""
+        """Return why an attempt is a violation, or the empty string if it is not."""
         if self.says_nothing(attempt):
             return ""
         if attempt.outcome == LOST:
@@ -86,7 +93,7 @@ class Verdict:
         )
 
     def longest(self, attempts: Iterable[Attempt]) -> float:
-        """The longest that an attempt took beside all outages, in seconds."""
+        """Return the longest wait outside outages, in seconds."""
         waits = [
             self._seconds(attempt) - self.excused_seconds(attempt)
             for attempt in attempts
@@ -95,7 +102,9 @@ class Verdict:
         return max(waits, default=0.0)
 
     def excused_seconds(self, attempt: Attempt) -> float:
-        """For how long one of its groups may have been without a leader meanwhile."""
+        """Return the part of an attempt during which a needed group may have had no
+        leader.
+        """
         sent, ended = self._given(attempt.sent), self._given(attempt.ended)
         return sum(
             min(window.end, ended) - max(window.begin, sent)
@@ -104,8 +113,11 @@ class Verdict:
         )
 
     def _needed(self, attempt: Attempt) -> frozenset[str]:
-        """The groups that an attempt needed: where items are asked for, the inventory
-        too if its copy cannot have come since the balancer's last trouble."""
+        """Return the groups that an attempt needed.
+
+        These include the inventory if the call uses the catalogue and the balancer has
+        had no chance to load it since its last fault.
+        """
         if attempt.call in ASKING_FOR_ITEMS:
             for window in self._outages.unavailable(INVENTORY):
                 if window.begin < attempt.ended and attempt.sent < window.end:
@@ -118,8 +130,11 @@ class Verdict:
         return self._given(attempt.ended) - self._given(attempt.sent)
 
     def says_nothing(self, attempt: Attempt) -> bool:
-        """Whether a balancer in trouble was asked, or on a connection from before: the
-        client turns to the next one, the groups may be well."""
+        """Return whether the balancer itself was faulty during the attempt.
+
+        For a lost connection, any fault since it was opened counts. Such an attempt
+        proves nothing about the groups.
+        """
         lost = attempt.outcome == LOST
         return self._was_in_trouble(
             attempt, attempt.connected if lost else attempt.sent

@@ -1,7 +1,7 @@
-"""How much time the machine gave: a process that does a little work at intervals.
+"""Measures the available CPU time by timing small pieces of work in a process.
 
-Run as a script it does that work, and prints when each piece was due, when it was done,
-and how long a file took after it to be on the disk.
+Run as a script, it does the work. For each piece it prints when it was due, when it
+finished, and how long a following fsync took.
 """
 
 from __future__ import annotations
@@ -18,31 +18,33 @@ from statistics import fmean
 from typing import Final, NamedTuple
 
 WORK_SECONDS: Final = 0.02
-"""Of a core's time."""
+"""The CPU time that one piece of work needs."""
 
 PAUSE_SECONDS: Final = 0.25
 
 SLOWNESS_USUAL: Final = 2.0
-"""Work takes so many times as long where the storm has the machine for itself."""
+"""The normal slowdown of the work when only the storm runs on the machine."""
 
 SMOOTHED: Final = 5
-"""So many pieces together say how slow the machine was: one alone may be lucky."""
+"""The number of pieces in the moving average of the slowdown."""
 
 ENOUGH_SHARE: Final = 0.8
-"""A machine that gave at least so much of a storm's time has shown what the cluster
-does: where it gave less, pauses of seconds lie between what is measured."""
+"""The share of CPU time needed for meaningful results. With less, pauses of several
+seconds can fall between measurements.
+"""
 
 ENOUGH_SYNC_SECONDS: Final = 1.0
-"""And its disk never took longer for a file: half of what a call may take, and of what
-a leader may wait for its disk."""
+"""The slowest fsync that allows meaningful results: half of the time allowed for a
+call, and half of a leader's disk timeout.
+"""
 
 
 class Machine(NamedTuple):
-    """What a storm had of its machine.
+    """The resources that were available during a storm.
 
-    :ivar given: seconds, as the machine gave them.
-    :ivar passed: seconds by the clock.
-    :ivar sync_seconds: the longest that its disk took.
+    :ivar given: the elapsed seconds, scaled by the available CPU time.
+    :ivar passed: the elapsed seconds on the real clock.
+    :ivar sync_seconds: the duration of the slowest fsync.
     """
 
     given: float
@@ -51,7 +53,7 @@ class Machine(NamedTuple):
 
     @property
     def gave_enough(self) -> bool:
-        """Whether calls that were late must have another cause."""
+        """Whether the machine was fast enough that it cannot explain late calls."""
         share = self.given / self.passed
         return share >= ENOUGH_SHARE and self.sync_seconds <= ENOUGH_SYNC_SECONDS
 
@@ -63,9 +65,9 @@ class Machine(NamedTuple):
 
 
 class Yardstick:
-    """Measures while it is entered.
+    """A context manager that runs the measuring process.
 
-    :param path: a file for what is measured, on the disk that is.
+    :param path: the file for the results. The disk that holds it is measured.
     """
 
     def __init__(self, path: Path) -> None:
@@ -85,11 +87,11 @@ class Yardstick:
         self._process.wait()
 
     def given(self) -> GivenTime:
-        """The clock that all processes share, as the machine slowed it down."""
+        """Return the monotonic clock, scaled by the available CPU time."""
         return GivenTime([(due, done) for due, done, _ in self._pieces()])
 
     def machine(self, begin: float, end: float) -> Machine:
-        """What there was of the machine between two instants."""
+        """Return the resources that were available in an interval."""
         given = self.given()
         synced = [took for due, _, took in self._pieces() if begin <= due < end]
         longest = max(synced, default=0.0)
@@ -102,13 +104,14 @@ class Yardstick:
 
 
 class GivenTime:
-    """A clock that goes slower while the machine has many others to serve.
+    """A clock that runs slower while the machine is overloaded.
 
-    A second in which work takes six times as long, instead of twice, counts for a
-    third: elections, and calls, take so much longer then, and nobody is to blame.
+    If work takes six times as long instead of the usual twice, a second counts as a
+    third of a second. Elections and calls slow down by the same factor through no fault
+    of their own.
 
-    :param pieces: when each piece of work was due, and done; without any it is the
-        clock as it is.
+    :param pieces: the due and finish times of each piece of work. If it is empty, the
+        clock runs at normal speed.
     """
 
     def __init__(self, pieces: Sequence[tuple[float, float]] = ()) -> None:
@@ -128,7 +131,7 @@ class GivenTime:
             self._given.append(self._given[-1] + (end - begin) * speed)
 
     def __call__(self, at: float) -> float:
-        """What such a clock shows at an instant of the one that all share."""
+        """Convert a time on the monotonic clock to this clock."""
         piece = bisect_right(self._begins, at) - 1
         if piece < 0:
             return at
@@ -136,9 +139,9 @@ class GivenTime:
 
 
 def measure(path: str) -> None:
-    """Work, say how long it took, pause, until killed.
+    """Repeatedly work, print the timings and pause, until killed.
 
-    Work is due when the pause is over: who gets the machine late has waited for it.
+    Work is due at the end of the pause, so scheduling delays count as slowdown.
     """
     due = time.monotonic()
     with open(path, "wb", buffering=0) as file:

@@ -1,13 +1,14 @@
-"""A cluster of release 0.1.0 becomes one of today's while people shop in it.
+"""A rolling upgrade from a release to the current code while customers shop.
 
-Run it for as long as you like, past the recounts of all tables, in any order::
+It upgrades the processes in random order, and runs long enough for all tables to be
+scrubbed::
 
     python -m tests.system.upgrade --minutes 3 --seed 7
 
 Read in this order::
 
-    __main__.py   the command line
-    rolling.py    one upgrade, from the first old process to what was found
-    groups.py     what the groups say of themselves
-    people.py     who shops meanwhile, and how long they wait
+    __main__.py         the command line
+    rolling_upgrade.py  one upgrade, from the first old process to the result
+    groups.py           polls the groups' status and compares their digests
+    clients.py          the clients, and the time that they wait
 """

@@ -1,4 +1,4 @@
-"""The command line."""
+"""The command line of the rolling upgrade test."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What groups say of themselves while their members change their release."""
+"""Polls the status of groups while their members are upgraded."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ STATUS_PAUSE_SECONDS: Final = 0.1
 
 
 class Groups:
-    """Asks all replicas themselves, and holds their tables against each other's."""
+    """Queries each replica directly and checks that their digests agree."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -24,11 +24,11 @@ class Groups:
         self._digests: dict[tuple[str, int | None], str | None] = {}
 
     def of(self, name: str) -> str:
-        """The group of a replica."""
+        """Return the name of a replica's group."""
         return next(group for group in self._members if name in self._members[group])
 
     def wait_until_whole(self, group: str) -> None:
-        """Wait until all members that run vote, and have applied what there was."""
+        """Wait until all running members vote and have applied all earlier commits."""
         running = self._cluster.processes.keys() & set(self._members[group])
         roles = ["follower"] * (len(running) - 1) + ["leader"]
         committed: list[int] = []
@@ -44,7 +44,7 @@ class Groups:
         eventually(whole, f"{group} is whole", STATUS_PAUSE_SECONDS)
 
     def wait_until_upgraded(self) -> None:
-        """Wait until every replica speaks the newest version."""
+        """Wait until every replica reports the newest format version."""
         for group in self._members:
             self.wait_until_whole(group)
             newest = partial(self._speaks_newest, group)
@@ -55,9 +55,9 @@ class Groups:
         return spoken == [versions.NEWEST] * len(self._members[group])
 
     def _statuses(self, group: str) -> list[dict[str, Any]]:
-        """How those members are who answer.
+        """Return the statuses of the members that respond.
 
-        :raises AssertionError: their tables have differed at some index.
+        :raises AssertionError: two members have different digests at the same index.
         """
         statuses = []
         for name in self._members[group]:
@@ -73,8 +73,10 @@ class Groups:
         return statuses
 
     def wait_until_only_waits(self, absent: str, version: int) -> None:
-        """Wait until the admin line lists all groups as upgraded but for one, whose
-        leader waits for one member and stays at ``version``."""
+        """Wait until ``list`` shows that only ``absent`` still blocks an upgrade.
+
+        Its group must be at ``version``, and all other groups at the newest one.
+        """
         waiting = self._members[self.of(absent)]
 
         def listed() -> bool:

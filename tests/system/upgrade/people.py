@@ -1,4 +1,4 @@
-"""Who shops while the release is replaced, and how long they wait for their answers."""
+"""The clients that shop during an upgrade, and the time that they wait."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.system.storm.attempts import PATIENCE_SECONDS, Record, Watched
 from tests.system.storm.clients import Market
 
 THINKING_SECONDS: Final = 0.15
-"""Between an answer and the next wish: the machine has processes to start, too."""
+"""The pause between calls, which leaves CPU time for starting processes."""
 
 ROUTES: Final = {
     "create_account": ("POST", "accounts"),
@@ -33,11 +33,11 @@ ROUTES: Final = {
     "checkout": ("POST", "checkout"),
     "list_orders": ("GET", "orders"),
 }
-"""Where a console takes each call."""
+"""The HTTP method and path of each call."""
 
 
 class Wait(NamedTuple):
-    """How long somebody has waited for a certain answer, all attempts together."""
+    """The duration of one call, including all its retries."""
 
     user: str
     call: str
@@ -46,18 +46,18 @@ class Wait(NamedTuple):
     attempts: int
 
     def seconds(self, given: Callable[[float], float]) -> float:
-        """How long that was by such a clock."""
+        """Return the duration on ``cpu_clock``."""
         return given(self.ended) - given(self.began)
 
 
 class Waits(list[Wait]):
-    """All that people have waited for."""
+    """The durations of all calls."""
 
     def longest(self, given: Callable[[float], float]) -> Wait:
         return max(self, key=lambda wait: wait.seconds(given))
 
     def table(self, given: Callable[[float], float]) -> Iterator[str]:
-        """Tell how many calls there were, and how long the slowest ones took."""
+        """Tabulate the number of calls and the slowest one, by call name."""
         seconds = defaultdict(list)
         for wait in self:
             seconds[wait.call].append(wait.seconds(given))
@@ -67,9 +67,9 @@ class Waits(list[Wait]):
 
 
 class Patient(Customer):
-    """A customer whose waits are noted.
+    """A client that records the duration of each call.
 
-    :ivar waits: where.
+    :ivar waits: the list to append to, which the creator must set.
     """
 
     waits: Waits
@@ -89,7 +89,7 @@ class Patient(Customer):
 
 
 class Roaming(Patient):
-    """One who asks the balancers: another one, where one cannot answer for now."""
+    """A client that switches to another balancer after ``unavailable``."""
 
     @override
     def _attempt(
@@ -104,11 +104,11 @@ class Roaming(Patient):
 
 
 class Regular(Roaming, Watched):
-    """One whose attempts are noted, too."""
+    """A client that also records each attempt."""
 
 
 class Visitor(Patient):
-    """One who asks a console, as its pages do."""
+    """A client that uses the console's HTTP API."""
 
     @override
     def _attempt(
@@ -142,12 +142,12 @@ class Visitor(Patient):
 
 
 class TwoWindows(Shopper):
-    """A shopper with two windows on one cart, who never buys what one does not show.
+    """A shopper with two browser windows on one cart.
 
-    Where a cart says that a checkout takes its version, that is named, and nowhere
-    else. A window that has missed a change is refused then.
+    It passes the cart's version to ``checkout`` if the release supports that. A
+    checkout from the window with the outdated cart must then be rejected.
 
-    :ivar refused: how often that was.
+    :ivar rejected_count: the number of such rejections.
     """
 
     def __init__(self, first: Customer, second: Customer, item: str) -> None:
@@ -162,7 +162,7 @@ class TwoWindows(Shopper):
 
     @override
     def verify(self) -> int:
-        """Check also that a window was told of a change."""
+        """Also check that at least one outdated checkout was rejected."""
         assert self.refused > 0
         return super().verify()
 
@@ -195,7 +195,7 @@ class TwoWindows(Shopper):
 
 
 def _refusal(customer: Customer, call: str, args: dict[str, Any]) -> Refused:
-    """Do a call that must be refused."""
+    """Make a call that must fail, and return its error."""
     try:
         done = customer.call(call, args)
     except Refused as refused:
@@ -208,7 +208,7 @@ def _takes_version(cart: dict[str, Any]) -> bool:
 
 
 class Clientele(Market):
-    """A market where somebody has two windows on one cart, and somebody a console."""
+    """A workload that adds a shopper with two windows and one who uses HTTP."""
 
     def __init__(self, cluster: Cluster, random: Random) -> None:
         self.waits = Waits()
@@ -225,7 +225,7 @@ class Clientele(Market):
         return regular
 
     def report(self, given: Callable[[float], float]) -> Iterator[str]:
-        """Tell what they asked for, and of the longest wait what they were told."""
+        """Yield the table of calls, and the attempts of the slowest call."""
         yield from self.waits.table(given)
         wait = self.waits.longest(given)
         yield (

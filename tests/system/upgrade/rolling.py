@@ -1,4 +1,4 @@
-"""One upgrade, from the first old process to what was found."""
+"""Runs one rolling upgrade, from the first old process to the result."""
 
 from __future__ import annotations
 
@@ -22,30 +22,29 @@ from tests.system.upgrade.people import Clientele
 from tests.system.waiting import eventually
 
 WAITED_SECONDS_MAX: Final = 1.0
-"""Nobody waits for longer for an answer, in seconds that the machine gave."""
+"""The longest that a call may take, in seconds scaled by the available CPU time."""
 
 SHOPPERS: Final = 2
-"""Besides those with windows of their own, and those who register and restock."""
+"""The number of plain shoppers, in addition to the special clients."""
 
 KILLS_MIN: Final = 3
-"""How often one process at least is killed while it starts."""
+"""One process is killed at least this many times during its start."""
 
 RECOUNTED_SECONDS: Final = RECOUNT_SECONDS + 5
-"""So long after all have started each has recounted its tables, and has had the time to
-find something."""
+"""The time after the last start by which every replica has scrubbed its tables."""
 
 EXTRA: Final = "[timing]\nlog_kept = 100\n"
-"""A short log, so that who was away for long needs a snapshot."""
+"""A short log, so that a replica that was down for long needs a snapshot."""
 
 
 @dataclass(frozen=True)
 class Plan:
-    """What is done to whom.
+    """The schedule of one upgrade.
 
-    :ivar order: in which the replicas' processes are replaced.
-    :ivar killed: one that is killed while it starts, again and again.
-    :ivar absent: one that is away until all others have been replaced. It is the last
-        of its group, which has a majority meanwhile.
+    :ivar order: the order in which the replicas are upgraded.
+    :ivar killed: a replica that is repeatedly killed during its start.
+    :ivar absent: a replica that stays down until all others are upgraded. It is the
+        last of its group, which keeps a majority meanwhile.
     """
 
     order: tuple[str, ...]
@@ -69,11 +68,11 @@ class Plan:
 
 @dataclass(frozen=True)
 class Outcome:
-    """What an upgrade was like for those who shopped.
+    """The results of an upgrade, as the clients saw it.
 
-    :ivar lines: for a person.
-    :ivar longest: the longest that anybody waited, in seconds that the machine gave.
-    :ivar machine: what there was of it.
+    :ivar lines: a human-readable report.
+    :ivar longest: the slowest call, in seconds scaled by the available CPU time.
+    :ivar machine: the resources that were available.
     """
 
     lines: Sequence[str]
@@ -82,11 +81,11 @@ class Outcome:
 
 
 class Upgrade:
-    """Replaces the release that runs a cluster.
+    """Upgrades a cluster from a release to the current code.
 
-    :param seconds: how long that takes at least, the next recounts included; 0 for as
-        quickly as it can be done, and without them.
-    :param release: the version that the cluster starts with.
+    :param seconds: the minimum duration, including the next scrub. With 0 the upgrade
+        runs as fast as possible and does not wait for a scrub.
+    :param release: the release that the cluster starts with.
     """
 
     def __init__(
@@ -99,9 +98,10 @@ class Upgrade:
         self._groups = Groups(cluster)
 
     def run(self, random: Random) -> Outcome:
-        """Do it.
+        """Run the upgrade.
 
-        :raises AssertionError: anything is wrong but that somebody had to wait.
+        :raises AssertionError: a check failed. Slow calls are only reported in the
+            outcome.
         """
         cluster = self._cluster
         self._start_old()
@@ -119,7 +119,7 @@ class Upgrade:
                 people.close()
             ended = time.monotonic()
         cluster.stop()
-        # Who starts holds each row of its tables against their digest.
+        # A starting replica checks all its rows against the digest.
         cluster.start_all()
         people.verify()
         cluster.stop()
@@ -133,7 +133,7 @@ class Upgrade:
         return Outcome(lines, longest.seconds(given), machine)
 
     def _start_old(self) -> None:
-        """Start the released version, with a console of its own."""
+        """Start the old release, with a separate console process."""
         cluster = self._cluster
         cluster.environment = {"PYTHONPATH": str(source(self._release))}
         for name in cluster.addresses:
@@ -144,14 +144,13 @@ class Upgrade:
         cluster.environment = {}
 
     def _start(self, name: str) -> None:
-        """Start a replica's process; the first that is replaced has the admin line."""
+        """Start a replica. The first one to be upgraded has the admin port."""
         options = () if name == self._plan.order[0] else ("--admin", "none")
         self._cluster.start(name, "--replica", name, *options)
 
     @contextmanager
     def _judged(self, random: Random) -> Iterator[None]:
-        """Have the customers of a live check shop as well, that of the release or
-        today's, where there is time for their verdict."""
+        """Run the old or the new release's live check, if there is time."""
         if not self._seconds:
             yield
             return
@@ -165,7 +164,7 @@ class Upgrade:
         print(judge.verdict(), flush=True)
 
     def _replace_all(self, people: Clientele, began: float) -> None:
-        """Replace one process after the other, evenly over the time that there is."""
+        """Upgrade the processes one by one, spread evenly over the available time."""
         cluster, groups, absent = self._cluster, self._groups, self._plan.absent
         seconds = max(0.0, self._seconds - RECOUNTED_SECONDS)
         for number, name in enumerate(self._plan.order, 1):
@@ -187,7 +186,7 @@ class Upgrade:
             _pause_until(time.monotonic() + RECOUNTED_SECONDS)
 
     def _start_again_and_again(self, name: str, due: float) -> None:
-        """Start a replica, and kill it at another point of its start each time."""
+        """Repeatedly start a replica and kill it at different points of its start."""
         log = self._cluster.folder / "logs" / f"{name}.log"
         moments: tuple[tuple[Callable[[], str], str], ...] = (
             (partial(self._cluster.out, name), f"cartnet {__version__}"),
@@ -216,9 +215,9 @@ def _pause_until(due: float) -> None:
 def upgrade(
     folder: Path, seed: int, seconds: float = 0, release: str = FIRST
 ) -> Outcome:
-    """Upgrade a new cluster in ``folder``, and say in which order.
+    """Print the plan and upgrade a new cluster in ``folder``.
 
-    :raises AssertionError: anything is wrong but that somebody had to wait.
+    :raises AssertionError: a check failed. Slow calls are only reported in the outcome.
     """
     random = Random(seed)
     with running(folder, console=True, extra=EXTRA) as cluster:

@@ -1,9 +1,9 @@
-"""What years do to a cluster, within minutes, while people shop and leaders die.
+"""Years of maintenance in minutes, while customers shop and leaders are killed.
 
 Read in this order::
 
-    hosts.py     hosts that come and go, a process each
-    people.py    who shops meanwhile, and how long they wait
-    story.py     what is done, step by step
+    hosts.py     adds, removes and restarts hosts, each of which is one process
+    clients.py   the shoppers, and the time that they wait
+    scenario.py  the maintenance steps
     __main__.py  the command line
 """

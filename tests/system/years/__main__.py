@@ -1,4 +1,4 @@
-"""The command line."""
+"""The command line of the long-term maintenance test."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ STEPS = {
 
 
 def live(cluster: Cluster, yardstick: Yardstick, shoppers: int) -> list[str]:
-    """Take all steps, and tell of each; return those in which a call was late."""
+    """Run and report all steps; return the titles of those with a slow call."""
     hosts = Hosts(cluster)
     hosts.configure(cluster_lines())
     cluster.environment = {"PYTHONPATH": str(source())}

@@ -1,4 +1,4 @@
-"""Hosts that come and go: host n is one process with place n of every group."""
+"""Manages hosts. Host n is one process that runs replica n of every group."""
 
 from __future__ import annotations
 
@@ -20,11 +20,12 @@ LOOK_SECONDS: Final = 0.1
 
 
 class Hosts:
-    """Does what the manual tells an operator to, at the admin line of a console.
+    """Performs the documented operator procedures through a console's admin port.
 
-    :ivar numbers: of the hosts whose replicas are members.
-    :ivar balancers: where shoppers go; it changes in place, as a name server would.
-    :ivar kills: how often a leader was killed.
+    :ivar numbers: the numbers of the hosts whose replicas are members.
+    :ivar balancers: the shoppers' addresses. The list is updated in place, like a DNS
+        record.
+    :ivar kills: the number of leaders killed.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -42,12 +43,12 @@ class Hosts:
         self.cluster.configure(extra=EXTRA, places=self._places)
 
     def tool(self, *arguments: str) -> str:
-        """Run a tool that has to succeed; return what it says."""
+        """Run a command that must succeed, and return its output."""
         done = self.cluster.tool(*arguments)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
 
-    # --- processes --------------------------------------------------------------------
+    # --- Processes ---
 
     def open(self) -> None:
         """Start all hosts and the console."""
@@ -69,7 +70,7 @@ class Hosts:
         )
 
     def restart_each(self) -> None:
-        """Have one process after the other take the configuration and the release."""
+        """Restart each process in turn with the current settings and release."""
         for number in self.numbers:
             self.cluster.stop(f"host{number}")
             self.start(number)
@@ -79,14 +80,14 @@ class Hosts:
         self.wait_until_whole()
 
     def kill_leader(self) -> None:
-        """Kill the host of a leader, each group's in turn, and start it again."""
+        """Kill and restart a leader's host, choosing the groups in turn."""
         number = int(self.cluster.wait_for_leader(next(self._victims))[-1])
         self.cluster.kill(f"host{number}")
         self.kills += 1
         self.start(number)
 
     def wait_until_whole(self) -> None:
-        """Wait until each replica that runs has a vote, and knows a leader."""
+        """Wait until each running replica is a voter and knows its leader."""
         running = [n for n in self.numbers if f"host{n}" in self.cluster.processes]
 
         def votes(name: str) -> bool:
@@ -97,10 +98,10 @@ class Hosts:
         for name in (f"{stem}{n}" for stem in STEMS.values() for n in running):
             eventually(partial(votes, name), f"{name} votes", LOOK_SECONDS)
 
-    # --- members ----------------------------------------------------------------------
+    # --- Members ---
 
     def ask(self, command: str) -> Any:
-        """Do an admin command, again while a group cannot; return its answer."""
+        """Run an admin command, retrying transient errors, and return its result."""
 
         def answered() -> Any:
             try:
@@ -108,7 +109,7 @@ class Hosts:
             except ConnectionRefusedError:
                 return None  # The console is starting.
             if error := answer.get("error"):
-                # A new leader has not heard of everybody yet.
+                # A new leader may not have heard from all members yet.
                 early = "majority" in error["message"]
                 assert early or error["code"] in ("unavailable", "timeout"), error
             return answer.get("ok")
@@ -116,7 +117,7 @@ class Hosts:
         return eventually(answered, command, LOOK_SECONDS)
 
     def add(self) -> None:
-        """Add a host, and start it; it has yet to catch up."""
+        """Add and start a host, without waiting for it to catch up."""
         number = self._places
         self._places += 1
         for group, port in zip(STEMS, free_ports(len(STEMS)), strict=True):
@@ -129,7 +130,7 @@ class Hosts:
         self.start(number)
 
     def remove(self, number: int) -> None:
-        """Remove a host, alive or dead; then it is gone, with its databases."""
+        """Remove a live or dead host from all groups, and delete its databases."""
         self.numbers.remove(number)
         names = [f"{stem}{number}" for stem in STEMS.values()]
         for name in names:

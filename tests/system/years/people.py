@@ -1,4 +1,4 @@
-"""Who shops through the years, and how long they wait for their answers."""
+"""The shoppers of the long-term test, and the time that they wait."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from tests.system.upgrade.people import Roaming, Waits
 
 
 class People(Crowd):
-    """:ivar waits: when each call began and ended, all its attempts together."""
+    """Shoppers whose calls are timed.
+
+    :ivar waits: the start and end of each call, including its retries.
+    """
 
     def __init__(self, balancers: Sequence[str], operator_password: str) -> None:
         super().__init__(balancers, operator_password)

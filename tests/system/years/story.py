@@ -1,4 +1,4 @@
-"""What is done to the cluster, step by step, and what has to hold after."""
+"""The maintenance steps, and the checks after each of them."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ NEW_SECRET: Final = "what the last hosts know"
 
 
 def cluster_lines(tls: str = "", secret: str = SECRET, other: str = "") -> str:
-    """What ``[cluster]`` says of secrets and TLS."""
+    """Return the ``[cluster]`` settings for secrets and TLS."""
     lines = [f"secret = {secret}"]
     if other:
         lines.append(f"other_secret = {other}")
@@ -33,7 +33,7 @@ def cluster_lines(tls: str = "", secret: str = SECRET, other: str = "") -> str:
 
 
 class Story:
-    """Each step begins and ends with three hosts that are well, or says otherwise."""
+    """The steps, each of which starts and ends with healthy hosts, usually three."""
 
     def __init__(self, hosts: Hosts, people: Crowd) -> None:
         self._hosts = hosts
@@ -58,7 +58,7 @@ class Story:
             self._lose_leader()
 
     def back_up_and_restore(self) -> None:
-        """Another cluster gets every order that was answered before the backup."""
+        """Check that a backup holds every order acknowledged before it."""
         before = {one.name: set(one.orders) for one in self._people.shoppers}
         file = str(self._cluster.folder / "shop.backup")
         with ThreadPoolExecutor() as pool:
@@ -80,7 +80,7 @@ class Story:
         shutil.rmtree(folder)
 
     def grow_to_five(self) -> None:
-        """Five hosts go on without two of the first three."""
+        """Grow to five hosts, and check that they survive the loss of two."""
         for _ in range(2):
             self._hosts.add()
             self._lose_leader()
@@ -97,7 +97,7 @@ class Story:
             self._lose_leader()
 
     def replace_every_host(self) -> None:
-        """The first is dead by then. The console has never read of the new ones."""
+        """Replace all hosts, one of them dead, without restarting the console."""
         dead, *living = self._hosts.numbers
         self._cluster.kill(f"host{dead}")
         self._hosts.add()
@@ -130,10 +130,13 @@ class Story:
             self._lose_leader()
 
     def recover(self) -> None:
-        """Two hosts are given up, and come back once the third has gone on alone."""
+        """Recover from one host, and check that the other two are fenced on their
+        return.
+        """
         cluster, hosts = self._cluster, self._hosts
         left, first, second = hosts.numbers
-        # One after the other: then the last has all, and any loss is a defect.
+        # Kill them one by one, so that the last host has all data and any loss is a
+        # bug.
         cluster.kill(f"host{first}")
         self._people.shop_on()
         for stem in STEMS.values():
@@ -164,7 +167,7 @@ class Story:
         eventually(lambda: applied(name) >= index, f"{name} has what {other} had")
 
     def end(self) -> str:
-        """Find all that was acknowledged, and stop; return what ``check`` says."""
+        """Verify all acknowledged writes, stop, and return the output of ``check``."""
         self._people.verify()
         self._cluster.stop()
         return self._hosts.tool("check")

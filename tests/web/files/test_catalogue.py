@@ -1,4 +1,4 @@
-"""A shop's own file by HTTP: what comes of it, and the way back."""
+"""Catalogue import and export, and picture uploads, over HTTP."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ PNG = b"\x89PNG\r\n\x1a\n and more"
 
 
 class CatalogueFileTests(SynchronousTestCase):
-    """The file, as a console takes and gives it."""
+    """Uploading and downloading the catalogue as a spreadsheet."""
 
     def setUp(self) -> None:
         self.shopping = Shopping(asset_folder(Path(self.mktemp())))
@@ -41,7 +41,7 @@ class CatalogueFileTests(SynchronousTestCase):
         return {item["id"]: item for item in found}
 
     def test_tight_limit(self) -> None:
-        """Among all calls a file counts twice: for its upload, and for the rest."""
+        """An import counts as two calls against the ``all`` rate limit."""
         tight = Shop(address_limit=(("all", 4),))
         self.shopping = Shopping(asset_folder(Path(self.mktemp())), settings=tight)
         self.addCleanup(self.shopping.stop)
@@ -52,7 +52,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(sent, [200, 200, 429])
 
     def test_checked_then_imported(self) -> None:
-        """The report says what was made of the file, and what comes of it."""
+        """A check returns the same report as the import, but changes nothing."""
         before = self.items()
 
         checked = self.send(PRICES, "name=preise.csv&check=true").json
@@ -104,8 +104,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(self.items()["mug"]["price"], 800)
 
     def test_wrong_file(self) -> None:
-        """Nothing of a file counts in which something is wrong: a check shows all of
-        it, and an import is refused."""
+        """A file with errors imports nothing, and a check lists all its errors."""
         wrong = PRICES + "x;Neu;;\ny;;5;\n"
         checked = self.send(wrong, "check=true")
 
@@ -119,7 +118,7 @@ class CatalogueFileTests(SynchronousTestCase):
             self.assertEqual(self.send(data, query).refusal, (400, "bad_request"))
 
     def test_for_staff(self) -> None:
-        """Nobody else sends one, or gets one."""
+        """Only staff may import or export the catalogue."""
         shopper = f"Bearer {self.shopping.token()}"
         self.assertEqual(self.send(PRICES, Authorization=shopper).status, 403)
         self.assertEqual(self.send(PRICES, Authorization="").status, 401)
@@ -129,7 +128,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(answer.status, 403)
 
     def test_there_and_back(self) -> None:
-        """What the console gives it takes again, and nothing changes."""
+        """Importing an exported catalogue changes nothing."""
         self.send(PRICES)
         for query in ("", "?separator=;&decimal=,"):
             path = f"/catalogue.csv{query}"
@@ -140,7 +139,7 @@ class CatalogueFileTests(SynchronousTestCase):
             self.assertEqual((counts, again["unchanged"]), ([0, 0, 0], 2))
 
     def test_workbook(self) -> None:
-        """A workbook comes in as its table would; a broken one is refused."""
+        """A workbook is imported like a CSV file, and a truncated one is rejected."""
         sheet = excel([["id", "name", "price", "stock"], ["mug", "Mug", "8.59", "3"]])
         report = self.send(sheet).json
         self.assertEqual((report["imported"], report["added"]), (True, 1))
@@ -149,7 +148,9 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(broken.refusal, (400, "bad_request"))
 
     def test_large_file(self) -> None:
-        """A file may be larger than other requests, but not many of them at once."""
+        """An upload may exceed the normal body limit, but concurrent uploads are
+        limited.
+        """
         rows = "".join(f"i{n};Becher {n};8,59;{'x' * 80}\n" for n in range(900))
         self.assertGreater(len(rows), HTTP_BODY_BYTES_MAX)
         with patch.object(upload_limits, "HTTP_UPLOADS_MAX", 1):
@@ -162,7 +163,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(crowded.refusal, (503, "overloaded"))
 
     def test_places_are_for_staff(self) -> None:
-        """Neither an invented session nor a shopper's keeps the staff's file out."""
+        """Uploads with a forged or a customer's session do not occupy upload slots."""
         invented = self.bearer[:-8] + "A" * 8
         for bearer in (invented, f"Bearer {self.shopping.token()}"):
             for _ in range(HTTP_UPLOADS_MAX):
@@ -172,7 +173,7 @@ class CatalogueFileTests(SynchronousTestCase):
             self.assertRegex(slow.transport.value(), rb"^HTTP/1.1 40[13]")
 
     def test_nothing_is_read_of_who_is_not_known_yet(self) -> None:
-        """They have no place meanwhile, and get none if they have left by then."""
+        """An upload is not read, and holds no slot, until its session is confirmed."""
         self.shopping.calls.holds = "list_items"
         *gone, last = [self.shopping.connect() for _ in range(HTTP_UPLOADS_MAX + 1)]
         for each in (*gone, last):
@@ -190,7 +191,7 @@ class CatalogueFileTests(SynchronousTestCase):
 
 
 class PictureTests(SynchronousTestCase):
-    """Pictures of items."""
+    """Uploading and serving item pictures."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -205,7 +206,7 @@ class PictureTests(SynchronousTestCase):
         return self.shopping.ask("POST", "/api/v1/pictures", data, **headers)
 
     def test_kept_and_served(self) -> None:
-        """A picture is there once, under the hash of its bytes, for ever."""
+        """A picture is stored once under its content hash and served as immutable."""
         name = self.send(PNG).json["picture"]
 
         self.assertEqual(self.send(PNG).json["picture"], name)
@@ -216,7 +217,7 @@ class PictureTests(SynchronousTestCase):
         self.assertIn("immutable", shown.headers["cache-control"])
 
     def test_nothing_but_pictures(self) -> None:
-        """What is no picture is neither taken nor served, whatever it is called."""
+        """Files that are not pictures are neither accepted nor served."""
         page = self.send(b"<svg onload='alert(1)'>")
         self.assertEqual(page.refusal, (415, "bad_request"))
         self.assertEqual(self.send(PNG, Authorization="").status, 401)

@@ -1,4 +1,4 @@
-"""Orders as a file for spreadsheets: whole, by day, and nothing in it that acts."""
+"""The CSV export of orders: completeness, date filters and formula escaping."""
 
 from __future__ import annotations
 
@@ -25,11 +25,10 @@ CONTACT = {
 
 
 class CellTests(SynchronousTestCase):
-    """What a spreadsheet makes of a cell."""
+    """The formatting of cells and rows."""
 
     def test_text_stays_text(self) -> None:
-        """No text is a formula, a number or a date to a spreadsheet, and all of it is
-        still there to be read."""
+        """Text that looks like a formula, number or date is escaped."""
         for typed in (
             *("=1+1", "+41 79 123 45 67", "-2", "@SUM(A1)", "\t=1", "\r=1", "\r\n=1"),
             *(" =1", "\u200b=1", "\uff1d1+1"),
@@ -40,7 +39,7 @@ class CellTests(SynchronousTestCase):
             self.assertEqual(kept_text(typed), typed)
 
     def test_row(self) -> None:
-        """An order is one row, its day and its numbers as its reader writes them."""
+        """An order becomes one row with the requested separators and time zone."""
         order = Order(
             id="x-1",
             status="placed",
@@ -71,7 +70,7 @@ class CellTests(SynchronousTestCase):
 
 
 class SheetTests(SynchronousTestCase):
-    """The file, as a console sends it."""
+    """The download of orders.csv."""
 
     def setUp(self) -> None:
         self.shopping = Shopping(asset_folder(Path(self.mktemp())))
@@ -88,7 +87,7 @@ class SheetTests(SynchronousTestCase):
                 self.assertLess(answer.status, 300, answer.body)
 
     def send(self, query: str = "") -> tuple[str, bytes]:
-        """Ask for the file as the operator; return the head and the chunks' data."""
+        """Request the file as the operator; return the headers and the body."""
         bearer = f"Bearer {self.shopping.operator()}"
         self.wire = self.shopping.connect()
         self.wire.send("GET", f"/api/v1/orders.csv{query}", Authorization=bearer)
@@ -108,7 +107,7 @@ class SheetTests(SynchronousTestCase):
         return list(csv.DictReader(io.StringIO(data.decode("utf-8-sig"))))
 
     def test_all_pages(self) -> None:
-        """However many pages there are, each order is in the file once."""
+        """Each order appears once, even across several pages."""
         self.order(5)
 
         with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
@@ -124,7 +123,7 @@ class SheetTests(SynchronousTestCase):
         self.assertEqual(rows[0]["Address"], CONTACT["address"])
 
     def test_days(self) -> None:
-        """The first and the last day are whole ones; filters are those of a search."""
+        """The date range includes both end days, and the search filters apply."""
         self.order(1)
         day = self.rows(self.send()[1])[0]["Date"]
 
@@ -135,7 +134,7 @@ class SheetTests(SynchronousTestCase):
             self.assertEqual(self.rows(self.send(f"?{query}")[1]), [], query)
 
     def test_refusals(self) -> None:
-        """Who may not see orders, or asks for what is none, gets an error, no file."""
+        """A missing permission or an invalid query gets an error instead of a file."""
         path = "/orders.csv"
         shopper = f"Bearer {self.shopping.token()}"
         operator = f"Bearer {self.shopping.operator()}"
@@ -155,7 +154,7 @@ class SheetTests(SynchronousTestCase):
         self.assertEqual(answer.refusal, (403, "forbidden"))
 
     def test_a_slow_reader(self) -> None:
-        """Nothing more is read from the shop than has room on the way out."""
+        """The next page is not fetched while the client is not reading."""
         self.order(5)
         calls = self.shopping.calls
         calls.holds = "find_orders"
@@ -174,7 +173,7 @@ class SheetTests(SynchronousTestCase):
         self.assertTrue(self.whole)
 
     def test_an_election(self) -> None:
-        """A group that has no leader for a moment delays the file, and no more."""
+        """An election only delays the download."""
         self.order(5)
         calls = self.shopping.calls
         calls.holds = "find_orders"
@@ -194,7 +193,9 @@ class SheetTests(SynchronousTestCase):
         self.assertTrue(self.whole)
 
     def test_cut_off(self) -> None:
-        """What breaks in the middle ends the connection: no part passes for a whole."""
+        """An error in mid-download aborts the connection, so the file is visibly
+        incomplete.
+        """
         self.order(5)
         self.shopping.calls.holds = "find_orders"
 

@@ -1,4 +1,4 @@
-"""The API by HTTP: what each route does, what it refuses, what it gives away."""
+"""The HTTP API: each route's behaviour, its errors, and what it must not reveal."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ ANN = {"username": "ann", "password": PASSWORD}
 
 
 class ApiTestCase(SynchronousTestCase):
-    """A site over a shop."""
+    """A base class with an in-memory console and shop."""
 
     def setUp(self) -> None:
         self.shopping = Shopping(asset_folder(Path(self.mktemp())), "let-me-see")
@@ -36,7 +36,7 @@ class AccountTests(ApiTestCase):
     """Accounts and sessions."""
 
     def test_account(self) -> None:
-        """An account is made once; a name that is taken is a conflict."""
+        """Creating an account works once, and a taken username is a conflict."""
         made = self.api("POST", "/accounts", ANN)
         again = self.api("POST", "/accounts", {**ANN, "password": "another one"})
 
@@ -60,7 +60,7 @@ class AccountTests(ApiTestCase):
         )
 
     def test_login_over_tls(self) -> None:
-        """Over TLS the cookie is bound to this host and to TLS."""
+        """Over TLS the cookie has the ``__Host-`` prefix and the Secure flag."""
         self.api("POST", "/accounts", ANN)
 
         answer = self.shopping.ask("POST", "/api/v1/session", ANN, secure=True)
@@ -71,7 +71,7 @@ class AccountTests(ApiTestCase):
         self.assertIn("max-age", answer.headers["strict-transport-security"])
 
     def test_wrong_password(self) -> None:
-        """A wrong password and an unknown name get the same answer, and no cookie."""
+        """A wrong password and an unknown username get the same response."""
         self.api("POST", "/accounts", ANN)
 
         wrong = self.api("POST", "/session", {**ANN, "password": "not her own"})
@@ -83,7 +83,7 @@ class AccountTests(ApiTestCase):
         self.assertNotIn("set-cookie", wrong.headers)
 
     def test_too_many_failures(self) -> None:
-        """Who tries too often is told how long to wait."""
+        """Repeated failed logins are rate-limited with a Retry-After header."""
         self.api("POST", "/accounts", ANN)
         for _ in range(6):
             answer = self.api("POST", "/session", {**ANN, "password": "not her own"})
@@ -92,8 +92,7 @@ class AccountTests(ApiTestCase):
         self.assertGreaterEqual(int(answer.headers["retry-after"]), 1)
 
     def test_device_that_has_logged_in_before(self) -> None:
-        """A browser gets in again, logged out or not, whoever behind the same proxy
-        guesses its user's password."""
+        """A device cookie lets its user log in despite a password guesser."""
         self.api("POST", "/accounts", ANN)
         wire = self.shopping.connect()
         wire.send("POST", "/api/v1/session", ANN)
@@ -115,8 +114,7 @@ class AccountTests(ApiTestCase):
         self.assertEqual(ann.status, 200)
 
     def test_guessing_through_a_proxy(self) -> None:
-        """One visitor of many who have the address of a proxy here keeps no other one
-        out by guessing; who has an address of his own tries a few names a minute."""
+        """Guessing is limited by address, except behind an untrusted local proxy."""
         self.api("POST", "/accounts", ANN)
         guess, proxied = "not her own", {"X-Forwarded-For": "192.0.2.7"}
 
@@ -139,7 +137,9 @@ class AccountTests(ApiTestCase):
         self.assertEqual(statuses("192.0.2.8", **proxied), {401, 429})
 
     def test_whoami(self) -> None:
-        """Who one is: by cookie, by token, and nobody without, or with a dead one."""
+        """GET /session accepts a cookie or a token, and returns null without a valid
+        one.
+        """
         token = self.shopping.token()
 
         by_cookie = self.api("GET", "/session", Cookie=f"cartnet_session={token}")
@@ -152,14 +152,15 @@ class AccountTests(ApiTestCase):
         first = self.api("GET", "/session", Cookie=twice)
 
         self.assertEqual(by_cookie.json, {"user": "ann", "shard": "s1"})
-        # As at WebSockets: browsers send the most specific one first.
+        # The first cookie wins, as for WebSockets: browsers send the most specific one
+        # first.
         self.assertEqual(first.json, by_cookie.json)
         self.assertEqual(by_token.json, by_cookie.json)
         for each in (nobody, dead, garbled):
             self.assertEqual((each.status, each.json), (200, {"user": None}))
 
     def test_logout(self) -> None:
-        """A logout ends the session and takes the cookie back."""
+        """A logout ends the session and clears the cookie."""
         token = self.shopping.token()
 
         cookie = f"cartnet_session={token}"
@@ -176,7 +177,7 @@ class AccountTests(ApiTestCase):
         self.assertIn("Max-Age=0", again.headers["set-cookie"])
 
     def test_logout_by_token(self) -> None:
-        """A logout by token takes back the cookie of that session, no other's."""
+        """A logout by token clears the cookie only if it holds the same session."""
         one, other = self.shopping.token(), self.shopping.token()
 
         kept = self.api(
@@ -204,7 +205,7 @@ class AccountTests(ApiTestCase):
         self.assertIn("Max-Age=0", own.headers["set-cookie"])
 
     def test_login_ends_the_session_it_came_with(self) -> None:
-        """Whoever logs in again has one session, with a token that is new."""
+        """Logging in again ends the old session and issues a new token."""
         old = self.shopping.token()
 
         new = self.api("POST", "/session", ANN, Cookie=f"cartnet_session={old}")
@@ -214,7 +215,7 @@ class AccountTests(ApiTestCase):
         self.assertEqual(self.as_user(new.json["session"], "GET", "/cart").status, 200)
 
     def test_login_though_the_old_session_stays(self) -> None:
-        """A session that cannot be ended soon holds no login up."""
+        """A login succeeds even if ending the old session hangs."""
         old = self.shopping.token()
         self.shopping.calls.holds = "logout"
         wire = self.shopping.connect()
@@ -226,7 +227,7 @@ class AccountTests(ApiTestCase):
         self.assertEqual(wire.answer().status, 200)
 
     def test_dead_cookie_at_login(self) -> None:
-        """A cookie that is worth nothing keeps nobody from logging in."""
+        """An invalid session cookie does not prevent a login."""
         self.api("POST", "/accounts", ANN)
         for cookie in ("s1.dead", "nonsense", "\xff", "x" * 300):
             given = f"cartnet_session={cookie}"
@@ -234,7 +235,7 @@ class AccountTests(ApiTestCase):
             self.assertEqual(answer.status, 200, cookie)
 
     def test_names_are_folded(self) -> None:
-        """Look-alikes are one name."""
+        """Usernames are compared after Unicode normalisation and case folding."""
         self.api("POST", "/accounts", ANN)
 
         answer = self.api("POST", "/session", {**ANN, "username": "\uff21NN"})
@@ -242,7 +243,7 @@ class AccountTests(ApiTestCase):
         self.assertEqual(answer.json["user"], "ann")
 
     def test_leaving(self) -> None:
-        """An account is deleted by who knows its password; asked again, it is gone."""
+        """Deleting an account requires its password and ends the session."""
         bearer = f"Bearer {self.shopping.token()}"
         codes = []
         for password in ("not this one", PASSWORD, PASSWORD):
@@ -254,7 +255,7 @@ class AccountTests(ApiTestCase):
         self.assertEqual(codes, [403, 204, 401])
 
     def test_staff_by_any_spelling(self) -> None:
-        """Rights are taken from the account that they were given to."""
+        """Permissions are granted and revoked under the normalised username."""
         self.shopping.token("ann")
         bearer = f"Bearer {self.shopping.operator()}"
         for rights in (["orders"], []):
@@ -277,7 +278,7 @@ class CartTests(ApiTestCase):
         return self.api(method, path, body, **headers)
 
     def test_cart(self) -> None:
-        """Each change answers with the cart."""
+        """Every cart change responds with the updated cart."""
         empty = self.ask("GET", "/cart")
         added = self.ask("POST", "/cart/items", {"item": "A", "quantity": 2})
         more = self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
@@ -292,7 +293,7 @@ class CartTests(ApiTestCase):
         self.assertEqual((removed.status, removed.json["items"]), (200, []))
 
     def test_whole_numbers(self) -> None:
-        """A number without a fraction is an integer, wherever it stands."""
+        """A whole-number float is accepted as an integer in nested objects too."""
         bearer = f"Bearer {self.shopping.token()}"
         items = {"items": [{"item": "A", "quantity": 2.0}]}
         cart = self.shopping.api("POST", "/cart/merge", items, Authorization=bearer)
@@ -300,7 +301,7 @@ class CartTests(ApiTestCase):
         self.assertEqual(cart.json["items"][0]["quantity"], 2)
 
     def test_checkout(self) -> None:
-        """A checkout makes an order, which is listed and can be looked at."""
+        """A checkout creates an order that can be listed and fetched."""
         self.ask("POST", "/cart/items", {"item": "A", "quantity": 2})
 
         order = self.ask("POST", "/checkout", {"expected_total": 200})
@@ -312,13 +313,14 @@ class CartTests(ApiTestCase):
         self.assertEqual(one.json, order.json)
 
     def test_checkout_needs_no_body(self) -> None:
-        """All arguments of a checkout may be left out, and so may the body."""
         self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
 
         self.assertEqual(self.ask("POST", "/checkout").status, 201)
 
     def test_key(self) -> None:
-        """The same key has one effect, however often it is sent."""
+        """Repeating an idempotency key repeats the result, and reusing it is a
+        conflict.
+        """
         self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
 
         first = self.ask("POST", "/checkout", {}, Idempotency_Key="my order 1")
@@ -329,7 +331,7 @@ class CartTests(ApiTestCase):
         self.assertEqual(other.refusal, (409, "conflict"))
 
     def test_key_of_an_item_that_is_gone(self) -> None:
-        """What a key came to is told though the item is gone, and the inventory too."""
+        """A retry gets its stored result even after the item was removed."""
         added = {"item": "C", "quantity": 1}
         missing = {"item": "Z", "quantity": 1}
         self.ask("POST", "/cart/items", added, Idempotency_Key="added")
@@ -354,7 +356,7 @@ class CartTests(ApiTestCase):
         self.assertEqual(new.refusal, (503, "unavailable"))
 
     def test_bad_keys(self) -> None:
-        """A key has a form; on reads and at login it is not looked at."""
+        """A malformed idempotency key is rejected, except on reads and logins."""
         for key in ("", "x" * 65, "caf\xe9", "a\tb"):
             answer = self.ask("POST", "/checkout", {}, Idempotency_Key=key)
             self.assertEqual(answer.refusal, (400, "bad_request"), key)
@@ -363,7 +365,9 @@ class CartTests(ApiTestCase):
             self.assertEqual(login.status, 200)
 
     def test_refusals(self) -> None:
-        """Refusals of the shop are conflicts, with the details a page needs."""
+        """Business errors have status 409 or 404 and carry the details that a page
+        needs.
+        """
         empty = self.ask("POST", "/checkout")
         self.ask("POST", "/cart/items", {"item": "A", "quantity": 101})
         short = self.ask("POST", "/checkout")
@@ -380,7 +384,7 @@ class CartTests(ApiTestCase):
         self.assertEqual(unknown.refusal, (404, "not_found"))
 
     def test_pages_of_orders(self) -> None:
-        """Orders come in pages of the size that is asked for."""
+        """Orders are paginated with ``limit`` and ``before``."""
         for _ in range(3):
             self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
             self.ask("POST", "/checkout")
@@ -392,7 +396,7 @@ class CartTests(ApiTestCase):
         self.assertIsNone(rest["next"])
 
     def test_someone_elses_order(self) -> None:
-        """Another user's order is not there."""
+        """Another user's order is reported as not found."""
         self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
         order = self.ask("POST", "/checkout").json["id"]
 
@@ -402,7 +406,7 @@ class CartTests(ApiTestCase):
         self.assertEqual(answer.refusal, (404, "not_found"))
 
     def test_stale(self) -> None:
-        """A read may be answered without a majority, and says so."""
+        """A stale read needs no majority and is marked as stale."""
         self.shopping.shop.shard.elect(None)
 
         fresh = self.ask("GET", "/cart")
@@ -413,7 +417,7 @@ class CartTests(ApiTestCase):
         self.assertIs(stale.json["stale"], True)
 
     def test_bad_queries(self) -> None:
-        """What is unknown, out of form, or there twice in the query is refused."""
+        """Unknown, malformed or repeated query parameters are rejected."""
         for query in (
             "stale=yes",
             "stale=true&stale=true",
@@ -440,7 +444,7 @@ class CartTests(ApiTestCase):
 
 
 class OperatorTests(ApiTestCase):
-    """What is for the operator alone."""
+    """The routes that need staff permissions."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -450,7 +454,7 @@ class OperatorTests(ApiTestCase):
         return self.as_user(self.token, method, path, body)
 
     def test_inventory(self) -> None:
-        """Items are put, removed and reset; anybody may read them."""
+        """The operator can put, remove and reset items, and anyone can read them."""
         item = {"name": "Müsli <b>", "price": 5, "stock": 6}
         put = self.ask("PUT", "/inventory/new.one", item)
         gone = self.ask("DELETE", "/inventory/A")
@@ -464,7 +468,7 @@ class OperatorTests(ApiTestCase):
         self.assertEqual([each["id"] for each in reset.json["items"]], ["A", "B", "C"])
 
     def test_cluster(self) -> None:
-        """The cluster is reported and controlled."""
+        """The operator can read the cluster report and control replicas."""
         report = self.ask("GET", "/cluster")
         killed = self.ask("POST", "/cluster/replicas/s1r0/kill")
         moved = self.ask("POST", "/cluster/groups/s1/transfer", {"to": "s1r1"})
@@ -481,7 +485,7 @@ class OperatorTests(ApiTestCase):
         self.assertEqual(nonsense.refusal, (400, "bad_request"))
 
     def test_shoppers(self) -> None:
-        """Shoppers and strangers do nothing of all that."""
+        """Customers and anonymous users cannot use these routes."""
         ann = self.shopping.token()
         item = {"name": "A", "price": 1, "stock": 1}
         for method, path, body in (
@@ -499,14 +503,14 @@ class OperatorTests(ApiTestCase):
         self.assertEqual(self.shopping.cluster.told, [])
 
     def test_without_an_inventory_leader(self) -> None:
-        """A session that was seen confirmed goes on looking after the cluster."""
+        """A recently confirmed session can still operate the cluster."""
         self.ask("GET", "/cluster")
         self.shopping.shop.inventory.elect(None)
 
         self.assertEqual(self.ask("GET", "/cluster").status, 200)
 
     def test_item_in_the_path(self) -> None:
-        """An item's id in a path is decoded, and of the same form as elsewhere."""
+        """An item id in a path is percent-decoded and validated."""
         item = {"name": "A", "price": 1, "stock": 1}
         good = self.ask("PUT", "/inventory/%41%2D1", item)
         for path in ("%00", "%FF", "%20b", "a%0A", "x" * 65):
@@ -522,7 +526,7 @@ class OperatorTests(ApiTestCase):
 
 
 class BadRequestTests(ApiTestCase):
-    """What is out of form is refused as documented, and nothing is done."""
+    """Invalid requests get the documented errors and have no effect."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -536,7 +540,7 @@ class BadRequestTests(ApiTestCase):
         )
 
     def test_bodies(self) -> None:
-        """Broken JSON, other JSON, and JSON with too much in it are bad requests."""
+        """Malformed JSON, wrong types and unknown fields are rejected."""
         for body in (
             b"{",
             b"[]",
@@ -564,14 +568,14 @@ class BadRequestTests(ApiTestCase):
         self.assertEqual(cart.json["version"], 0)
 
     def test_whole_numbers(self) -> None:
-        """A number without a fraction is an integer, however it is spelt."""
+        """A whole number is accepted in any JSON notation."""
         for quantity in (b"2.0", b"20e-1", b"2"):
             answer = self.post(b'{"item":"A","quantity":%s}' % quantity)
             self.assertEqual(answer.status, 200)
         self.assertEqual(answer.json["items"][0]["quantity"], 6)
 
     def test_content_types(self) -> None:
-        """A body is JSON and says so: no form of another site's page can be one."""
+        """A body needs the JSON content type, which an HTML form cannot send."""
         good = b'{"item":"A","quantity":1}'
         for wrong in (
             None,
@@ -589,7 +593,7 @@ class BadRequestTests(ApiTestCase):
             self.assertEqual(self.post(good, Content_Type=right).status, 200)
 
     def test_origins(self) -> None:
-        """Another site's page can do nothing, nor can a page of nobody's."""
+        """Requests from other origins, including ``null``, are forbidden."""
         good = {"item": "A", "quantity": 1}
         for foreign in (
             "http://evil.example",
@@ -605,7 +609,7 @@ class BadRequestTests(ApiTestCase):
         self.assertEqual(self.post(good, Origin=f"http://{HOST}").status, 200)
 
     def test_forwarded(self) -> None:
-        """What a proxy's headers claim counts for nothing."""
+        """Forwarding headers from an untrusted peer are ignored."""
         answer = self.post(
             {"item": "A", "quantity": 1},
             Origin="https://evil.example",
@@ -616,7 +620,7 @@ class BadRequestTests(ApiTestCase):
         self.assertEqual(answer.refusal, (403, "forbidden"))
 
     def test_sessions(self) -> None:
-        """Without a session, or with one that is none, nothing is done."""
+        """A missing, malformed or unknown session token gets 401."""
         good = {"item": "A", "quantity": 1}
         for authorization in (
             None,
@@ -633,13 +637,13 @@ class BadRequestTests(ApiTestCase):
             self.assertEqual(answer.headers["www-authenticate"], "Bearer")
 
     def test_token_in_the_url(self) -> None:
-        """A token in the URL, where logs would keep it, is not taken."""
+        """A token in the URL is rejected, because logs would record it."""
         answer = self.api("GET", f"/cart?session={self.token}")
 
         self.assertEqual(answer.refusal, (400, "bad_request"))
 
     def test_body_of_a_read(self) -> None:
-        """A body that a route has no use for is refused, not ignored."""
+        """An unexpected body is rejected rather than ignored."""
         answer = self.as_user(self.token, "GET", "/cart", {"item": "A"})
         logout = self.as_user(self.token, "DELETE", "/session", {"all": True})
 
@@ -647,7 +651,7 @@ class BadRequestTests(ApiTestCase):
         self.assertEqual(logout.refusal, (400, "bad_request"))
 
     def test_passwords_are_not_repeated(self) -> None:
-        """No error shows the password it is about, nor does the log."""
+        """Passwords appear in neither error messages nor the log."""
         secret = "tiny\x01"
         answer = self.api("POST", "/accounts", {**ANN, "password": secret})
 
@@ -657,7 +661,7 @@ class BadRequestTests(ApiTestCase):
         self.assertNotIn(OPERATOR_PASSWORD, self.shopping.logged())
 
     def test_our_own_fault(self) -> None:
-        """A mistake of ours is told by an id; the log has the rest."""
+        """An internal error reveals only a request id, and the log has the details."""
         self.shopping.calls.broken = True
 
         answer = self.post({"item": "A", "quantity": 1})
@@ -670,7 +674,7 @@ class BadRequestTests(ApiTestCase):
         self.assertIn("passwd", self.shopping.logged())
 
     def test_large_body(self) -> None:
-        """A body of the bound is read; the next byte is too much."""
+        """A body at the size limit is read, and one more byte gets 413."""
         fits = b" " * (HTTP_BODY_BYTES_MAX - 2) + b"{}"
 
         self.assertEqual(self.post(fits).refusal, (400, "bad_request"))

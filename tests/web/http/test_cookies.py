@@ -1,4 +1,4 @@
-"""What a browser sends along: origins of our own and others', cookies."""
+"""Parsing of the Host, Origin and Cookie headers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ class BrowserTests(SynchronousTestCase):
     """Origins and cookies, with and without TLS."""
 
     def test_hosts_of_this_machine(self) -> None:
-        """A Host names this machine's loopback by its address or its one name."""
+        """Only ``localhost`` and loopback addresses count as loopback hosts."""
         for host in (
             "localhost",
             "LOCALHOST:8080",
@@ -28,7 +28,9 @@ class BrowserTests(SynchronousTestCase):
             self.assertFalse(names_loopback(host), host)
 
     def test_own_origins(self) -> None:
-        """The origin that the Host names is our own, a default port said or not."""
+        """An origin that matches the Host is accepted, with or without the default
+        port.
+        """
         for origin, host, secure in (
             ("http://shop.example", "shop.example", False),
             ("http://shop.example", "shop.example:80", False),
@@ -43,7 +45,7 @@ class BrowserTests(SynchronousTestCase):
             self.assertFalse(is_foreign(origin, host, secure=secure), origin)
 
     def test_foreign_origins(self) -> None:
-        """Any other is foreign: another scheme, host or port, or none to be told."""
+        """A different scheme, host or port, or a null origin, is cross-origin."""
         for origin, host, secure in (
             ("null", "shop.example", False),
             ("", "shop.example", False),
@@ -60,14 +62,16 @@ class BrowserTests(SynchronousTestCase):
             self.assertTrue(is_foreign(origin, host, secure=secure), origin)
 
     def test_cookies(self) -> None:
-        """The session is in the cookie of its name, which over TLS is another one."""
+        """The session is read from the ``__Host-`` cookie over TLS, else from the plain
+        one.
+        """
         cookies = "a=b; cartnet_session=s1.plain;  __Host-cartnet_session=s1.secure; c"
         self.assertEqual(session_in(cookies, secure=False), "s1.plain")
         self.assertEqual(session_in(cookies, secure=True), "s1.secure")
         self.assertEqual(session_in("cartnet_session=x", secure=True), None)
 
     def test_no_session(self) -> None:
-        """A cookie that is absent, empty, too long or no token is none."""
+        """A missing, empty, overlong or malformed cookie yields no session."""
         name = cookie_name(secure=False)
         long = "x" * (SESSION_CHARACTERS_MAX + 1)
         for cookies in (

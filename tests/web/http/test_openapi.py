@@ -1,4 +1,4 @@
-"""The description and the API are the same, looked at from either side."""
+"""The OpenAPI document and the API agree with each other."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ NOT_BY_HTTP = {
 
 
 class DocumentTests(SynchronousTestCase):
-    """What it says."""
+    """The contents of the OpenAPI document."""
 
     def setUp(self) -> None:
         self.shopping = Shopping(asset_folder(Path(self.mktemp())))
@@ -73,7 +73,7 @@ class DocumentTests(SynchronousTestCase):
         }
 
     def test_every_route_is_described(self) -> None:
-        """Each route is in the document, once, and those of files, and itself."""
+        """The document lists every route once, including file routes and itself."""
         routes = [(route.method, f"{PREFIX}{route.path}") for route in ROUTES]
         files = ("openapi.json", "orders.csv")
         routes += [("GET", f"{PREFIX}/{name}") for name in files]
@@ -84,14 +84,14 @@ class DocumentTests(SynchronousTestCase):
         self.assertEqual(len(set(names)), len(names))
 
     def test_every_call_has_a_route(self) -> None:
-        """Each call has a route, but for those that are for WebSockets or replicas."""
+        """Every call has a route, except those for WebSockets or replicas only."""
         asked = [*CALLS.values(), *CONSOLE_CALLS.values()]
         calls = {each.name for each in asked if each.asker != "replica"} - NOT_BY_HTTP
 
         self.assertEqual(sorted(route.call.name for route in ROUTES), sorted(calls))
 
     def test_every_operation_answers(self) -> None:
-        """Each documented operation is served, as documented: status, headers, body."""
+        """Every operation responds with its documented status, headers and body."""
         for (method, path), operation in self.operations.items():
             call = operation["operationId"]
             token = self.shopping.token()
@@ -119,7 +119,7 @@ class DocumentTests(SynchronousTestCase):
         jsonschema_rs.validate(whole, value)
 
     def test_requests_are_described_as_they_are_checked(self) -> None:
-        """A body's fields, and a path's and a query's, are the call's arguments."""
+        """An operation's fields and parameters match its call's arguments."""
         for route in ROUTES:
             operation = self.operations[route.method, f"{PREFIX}{route.path}"]
             named = {
@@ -135,7 +135,7 @@ class DocumentTests(SynchronousTestCase):
             self.assertEqual(named, arguments, route.call.name)
 
     def test_sessions(self) -> None:
-        """What needs a session says so, and is refused without one."""
+        """Only operations documented as needing a session return 401."""
         for (method, path), operation in self.operations.items():
             filled = re.sub(r"{\w+}", lambda found: SAMPLES[found[0]], path)
             body = BODIES.get(operation["operationId"])
@@ -147,7 +147,7 @@ class DocumentTests(SynchronousTestCase):
                 self.assertNotEqual(answer.status, 401, path)
 
     def test_cookie(self) -> None:
-        """The cookie's name is the one in use, with TLS and without."""
+        """The documented cookie name is the one in use, with and without TLS."""
         over_tls: Any = self.shopping.ask(
             "GET", f"{PREFIX}/openapi.json", secure=True
         ).json
@@ -159,7 +159,7 @@ class DocumentTests(SynchronousTestCase):
             self.assertEqual(schemes["cookie"]["name"], name)
 
     def test_patterns(self) -> None:
-        """Patterns are in the dialect that readers of such documents know."""
+        """The document contains no Python regex anchors or docstring markup."""
         text = str(document(secure=False))
 
         self.assertNotIn("\\A", text)

@@ -1,4 +1,4 @@
-"""Customers behind a proxy count as themselves; nobody else may say who they are."""
+"""Only trusted proxies can set the client's address and scheme."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class ProxiesTests(SynchronousTestCase):
         return self.shopping.ask("POST", path, body, address=peer, **headers)
 
     def test_https_outside(self) -> None:
-        """The browser's cookie and origin are those of HTTPS, though none is here."""
+        """A trusted proxy's X-Forwarded-Proto selects the HTTPS cookie and origin."""
         self.shopping.token()
         seen = {"X_Forwarded_Proto": "https", "Origin": "https://shop.example:8080"}
 
@@ -42,7 +42,7 @@ class ProxiesTests(SynchronousTestCase):
         self.assertEqual(refused.refusal, (403, "forbidden"))
 
     def test_limits(self) -> None:
-        """Customers of one proxy are not limited together."""
+        """Customers behind one proxy have separate rate limits."""
         for number in range(REGISTRATIONS_PER_MINUTE_MAX + 1):
             account = {"username": f"u{number}", "password": PASSWORD}
             one_each = {"X_Forwarded_For": f"203.0.113.{number}"}
@@ -57,7 +57,7 @@ class ProxiesTests(SynchronousTestCase):
         self.assertEqual(answer.refusal, (429, "rate_limited"))
 
     def test_several(self) -> None:
-        """Behind the last one that is trusted stands who asks."""
+        """The client is the last address in the chain that is not a trusted proxy."""
         for said, asker in (
             ("203.0.113.5", "203.0.113.5"),
             ("1.1.1.1, 203.0.113.5, 10.9.9.9", "203.0.113.5"),
@@ -75,5 +75,5 @@ class ProxiesTests(SynchronousTestCase):
 
     @given(st.text(st.characters(codec="latin-1", exclude_categories=["Cc"])))
     def test_anything(self, said: str) -> None:
-        """Whatever a header says, somebody asks."""
+        """Any header value yields some client address."""
         self.assertTrue(self.asker(PROXY, said))

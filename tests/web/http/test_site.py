@@ -1,4 +1,4 @@
-"""Connections: their bounds, what every answer carries, and how all of it ends."""
+"""HTTP connections: limits, common response headers and shutdown."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ SECURITY = {
 
 
 class SiteTestCase(SynchronousTestCase):
-    """A site over a shop."""
+    """A base class with an in-memory console and shop."""
 
     def setUp(self) -> None:
         self.shopping = Shopping(asset_folder(Path(self.mktemp())))
@@ -57,7 +57,7 @@ class SiteTestCase(SynchronousTestCase):
         return wire.answer()
 
     def login(self) -> Wire:
-        """A login that waits for its answer."""
+        """Start a login whose response is held back."""
         self.shopping.api("POST", "/accounts", ANN)
         self.shopping.calls.holds = "login"
         wire = self.shopping.connect()
@@ -66,10 +66,10 @@ class SiteTestCase(SynchronousTestCase):
 
 
 class HeaderTests(SiteTestCase):
-    """What every answer carries."""
+    """Response headers and the routing of paths and methods."""
 
     def test_every_answer(self) -> None:
-        """Pages, files, answers and errors of every kind have the security headers."""
+        """Every kind of response has the security headers and a unique request id."""
         ask = self.shopping.ask
         self.shopping.calls.broken = True
         answers = [
@@ -94,7 +94,7 @@ class HeaderTests(SiteTestCase):
         self.assertEqual(len(ids), len(answers))
 
     def test_unknown_paths(self) -> None:
-        """What is nowhere is not found, however it is spelt."""
+        """Unknown paths get 404, including encoded and traversal variants."""
         for path in (
             "/nowhere",
             "//",
@@ -117,7 +117,7 @@ class HeaderTests(SiteTestCase):
             self.assertNotIn(b"root:", answer.body)
 
     def test_methods(self) -> None:
-        """A method that a path does not take is refused with those that it takes."""
+        """An unsupported method gets 405 with an Allow header."""
         for method, path, allowed in (
             ("DELETE", "/", "GET, HEAD"),
             ("TRACE", "/api/v1/cart", "GET, HEAD"),
@@ -132,7 +132,7 @@ class HeaderTests(SiteTestCase):
             self.assertEqual(answer.headers["allow"], allowed)
 
     def test_head(self) -> None:
-        """HEAD answers as GET does, without the body."""
+        """HEAD responds like GET, without the body."""
         for path in ("/", "/healthz", "/api/v1/inventory", "/nowhere"):
             got = self.shopping.ask("GET", path)
             head = self.shopping.ask("HEAD", path)
@@ -145,17 +145,17 @@ class HeaderTests(SiteTestCase):
         self.assertGreater(int(websocket.headers["content-length"]), 0)
 
     def test_spelling(self) -> None:
-        """A path's escaped letters are those letters; a proxy's full URL is a path."""
+        """Percent-encoded paths and absolute URLs are routed like plain paths."""
         for target in ("/health%7a", "http://shop.example:8080/healthz"):
             self.assertEqual(self.shopping.ask("GET", target).status, 200, target)
         self.assertEqual(self.shopping.ask("GET", "http://shop.example").status, 200)
 
 
 class BoundTests(SiteTestCase):
-    """What comes in is bounded in size and in time."""
+    """Limits on the size, duration and number of requests and connections."""
 
     def test_not_http(self) -> None:
-        """What is no HTTP is refused once, and its connection ends."""
+        """Invalid HTTP gets one error, and then the connection is closed."""
         for data in (
             b"nonsense\r\n\r\n",
             b'{"id": 1, "call": "ping"}\r\n\r\n',
@@ -190,7 +190,7 @@ class BoundTests(SiteTestCase):
         self.assertEqual(self.shopping.calls.asked, [])
 
     def test_what_is_wrong(self) -> None:
-        """A refusal before there is a request says which rule was broken."""
+        """The error for invalid HTTP names the rule that was broken."""
         post = b"POST / HTTP/1.1\r\nHost: a\r\n"
         length, chunked = b"Content-Length: 1\r\n", b"Transfer-Encoding: chunked\r\n"
         for data, says in (
@@ -211,14 +211,14 @@ class BoundTests(SiteTestCase):
             self.assertIn(says, message, data[:60])
 
     def test_phrases(self) -> None:
-        """Newer statuses have their phrases."""
+        """Newer status codes have their reason phrases."""
         for path, phrase in (("/ws", b"426 Upgrade Required"), ("/", b"200 OK")):
             wire = self.shopping.connect()
             wire.send("GET", path)
             self.assertIn(b"HTTP/1.1 " + phrase + b"\r\n", wire.transport.value())
 
     def test_announced_body(self) -> None:
-        """A body that is announced too large is refused before it comes."""
+        """An oversized Content-Length is rejected before the body arrives."""
         wire = self.shopping.connect()
         wire.send(
             "POST",
@@ -235,7 +235,7 @@ class BoundTests(SiteTestCase):
         self.assertFalse(wire.is_open)
 
     def test_chunked_body(self) -> None:
-        """A body of unknown length is read up to the bound."""
+        """A chunked body is read up to the size limit."""
         chunk = b"%x\r\n" % 8192 + b" " * 8192 + b"\r\n"
         head = {"Transfer_Encoding": "chunked", "Content_Type": "application/json"}
         fits = self.shopping.connect()
@@ -252,7 +252,7 @@ class BoundTests(SiteTestCase):
         self.assertFalse(large.has_answer)
 
     def test_slow_request(self) -> None:
-        """Who sends a request byte by byte is cut off, however steadily."""
+        """A client that sends its request too slowly is disconnected."""
         for start in (
             b"",
             b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9999\r\n\r\n",
@@ -266,7 +266,7 @@ class BoundTests(SiteTestCase):
             self.assertFalse(wire.is_open)
 
     def test_idle(self) -> None:
-        """A connection that asks nothing is closed; one that asks stays."""
+        """An idle connection is closed, and an active one stays open."""
         silent, busy = self.shopping.connect(), self.shopping.connect()
         for _ in range(3):
             self.assertEqual(busy.ask("GET", "/healthz").status, 200)
@@ -276,14 +276,14 @@ class BoundTests(SiteTestCase):
         self.assertTrue(busy.is_open)
 
     def test_one_after_another(self) -> None:
-        """Requests that come at once are answered one after another."""
+        """Pipelined requests are handled in order."""
         wire = self.shopping.connect()
         wire.say(b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n" * 3)
 
         self.assertEqual([wire.answer().status for _ in range(3)], [200] * 3)
 
     def test_unread_answers(self) -> None:
-        """Who does not read its answers has its next requests wait, all of them."""
+        """Pipelined requests wait while the client is not reading its responses."""
         request = b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n"
         wire = self.login()
         wire.say(request * 2)
@@ -305,7 +305,7 @@ class BoundTests(SiteTestCase):
         self.assertEqual(wire.answer().status, 200)
 
     def test_requests_of_all(self) -> None:
-        """Clients that ask and leave at once cannot have ever more done."""
+        """Requests of disconnected clients still count towards the in-flight limit."""
         self.shopping.calls.holds = "get_inventory"
         for _ in range(HTTP_REQUESTS_MAX):
             wire = self.shopping.connect()
@@ -321,7 +321,9 @@ class BoundTests(SiteTestCase):
         self.assertEqual(self.shopping.api("GET", "/inventory").status, 200)
 
     def test_http_1_0(self) -> None:
-        """An HTTP/1.0 client needs no Host, and its connection ends with the answer."""
+        """An HTTP/1.0 request needs no Host, and its connection closes after the
+        response.
+        """
         wire = self.shopping.connect()
         wire.say(b"GET /healthz HTTP/1.0\r\n\r\n")
 
@@ -330,7 +332,7 @@ class BoundTests(SiteTestCase):
         self.assertFalse(wire.is_open)
 
     def test_connections_of_an_address(self) -> None:
-        """One address has a bounded number of connections; this machine is spared."""
+        """Connections are limited per address, except for loopback."""
         wires = [
             self.shopping.connect("192.0.2.1")
             for _ in range(CONNECTIONS_PER_ADDRESS_MAX)
@@ -345,16 +347,17 @@ class BoundTests(SiteTestCase):
         self.assertTrue(self.shopping.connect("192.0.2.1").is_open)
 
     def test_connections_of_all(self) -> None:
-        """All together have a bounded number."""
+        """The total number of connections is limited."""
         for _ in range(CONNECTIONS_MAX):
             self.assertTrue(self.shopping.connect().is_open)
 
         self.assertFalse(self.shopping.connect().is_open)
 
     def test_few_descriptors(self) -> None:
-        """Where descriptors are short the oldest idle connection makes room, none that
-        waits for an answer."""
-        busy = self.login()  # It has left an idle one behind: its account's.
+        """When descriptors run out, the oldest idle connection is dropped, never a busy
+        one.
+        """
+        busy = self.login()  # Creating its account left one idle connection.
         idle = [self.shopping.connect() for _ in range(STRANGERS_WHEN_CROWDED)]
         self.shopping.crowded = True
 
@@ -367,13 +370,13 @@ class BoundTests(SiteTestCase):
 
 
 class EndTests(SiteTestCase):
-    """Clients that leave, and the end of the site."""
+    """Client disconnects and shutdown."""
 
     def stop(self) -> Deferred[Any]:
         return Deferred.fromCoroutine(self.shopping.site.stop())
 
     def test_client_that_leaves(self) -> None:
-        """What a client has asked is done to its end though the client has left."""
+        """A request runs to completion even if its client disconnects."""
         old = self.shopping.token()
         self.shopping.calls.holds = "login"
         wire = self.shopping.connect()
@@ -382,12 +385,12 @@ class EndTests(SiteTestCase):
         wire.transport.loseConnection()
         self.shopping.calls.release()
 
-        # The login went through, and what had to follow it, too.
+        # The logout of the old session, which follows the login, also ran.
         self.assertEqual(self.shopping.calls.asked[-1].call, "logout")
         self.assertEqual(self.flushLoggedErrors(), [])
 
     def test_stop_answers_what_is_in_hand(self) -> None:
-        """A stop closes idle connections at once, and the others with their answers."""
+        """Shutdown closes idle connections at once, and busy ones when done."""
         idle, busy = self.shopping.connect(), self.login()
 
         stopping = self.stop()
@@ -403,7 +406,7 @@ class EndTests(SiteTestCase):
         self.successResultOf(stopping)
 
     def test_stop_ends(self) -> None:
-        """A stop waits a bounded time for answers."""
+        """Shutdown waits only a limited time for responses."""
         busy = self.login()
 
         stopping = self.stop()
@@ -413,5 +416,5 @@ class EndTests(SiteTestCase):
         self.assertFalse(busy.is_open)
 
     def test_stop_without_anybody(self) -> None:
-        """A stop with nothing to wait for is over at once."""
+        """Shutdown without connections finishes at once."""
         self.successResultOf(self.stop())

@@ -22,7 +22,7 @@ def status(name: str, state: Any = "alive", **more: Any) -> Status:
 
 
 class GroupsTests(SynchronousTestCase):
-    """A group of three, put together from what its members say."""
+    """The report of a group of three, built from its members' statuses."""
 
     def setUp(self) -> None:
         self.groups = Groups([GROUP])
@@ -34,13 +34,15 @@ class GroupsTests(SynchronousTestCase):
         return group
 
     def test_members_change(self) -> None:
-        """Those that were added and do not vote yet make no majority, nor miss one."""
+        """Learners count towards neither the majority nor the quorum state."""
         self.groups.renew(Topology("demo", (replace(GROUP, learners=(B, C)),)))
         group = self.look(status(A, role="leader"), status(B, "dead"), status(C))
         self.assertEqual((group.alive, group.majority, group.quorum), (1, 1, "full"))
 
     def test_everyone_is_well(self) -> None:
-        """The leader's word counts for what only it knows."""
+        """A healthy group's report takes its commit index and latencies from the
+        leader.
+        """
         group = self.look(
             status(
                 A,
@@ -78,7 +80,7 @@ class GroupsTests(SynchronousTestCase):
         )
 
     def test_quorum(self) -> None:
-        """A majority goes on with less, and a minority does not."""
+        """The quorum is reduced with a live majority, and lost without one."""
         dead, paused = status(A, "dead"), status(B, "paused")
         learner = status(C, role="learner")
         for statuses, alive, quorum in (
@@ -92,7 +94,7 @@ class GroupsTests(SynchronousTestCase):
             self.assertEqual((group.alive, group.quorum), (alive, quorum))
 
     def test_database(self) -> None:
-        """Where balancers alone have members, a database has the rest: one will do."""
+        """With PostgreSQL, one live balancer is a quorum."""
         balancers = group_of_addresses("lb", "balancer", ("h:1", "h:2", "h:3"))
         member = balancers.members[0]
         left = Status(member.name, member.address, "lb", "alive", speaks=NEWEST)
@@ -102,7 +104,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual((group.majority, group.quorum), (1, "reduced"))
 
     def test_leader(self) -> None:
-        """Who leads is told by itself, or by others while only we cannot reach it."""
+        """An unreachable leader is still known from its followers' statuses."""
         follower = status(B, leader=A, term=4)
         for first, leader in (
             (status(A, role="leader", leader=A, term=4), A),
@@ -114,14 +116,14 @@ class GroupsTests(SynchronousTestCase):
             self.assertEqual((group.leader, group.term), (leader, 4))
 
     def test_silence(self) -> None:
-        """Calls are answered where a leader can be reached that serves."""
+        """The outage cause is None exactly when a reachable leader is serving."""
         leader = status(A, role="leader", leader=A, term=4)
         follower = status(B, role="follower", leader=A, term=4)
         lost = status(C, role="learner", stopped="too many files were lost")
         disputed = status(A, role="leader", stopped="tables differ")
         for statuses, silence in (
             ((leader, follower), None),
-            # It has yet to hear that its group goes on.
+            # The learner does not know yet that its group has resumed.
             ((leader, follower, lost), None),
             ((status(A, "unreachable"), follower), "out of reach"),
             ((status(A, "dead"), follower), "no leader"),
@@ -132,7 +134,7 @@ class GroupsTests(SynchronousTestCase):
             self.assertEqual(self.look(*statuses).silence, silence, statuses)
 
     def test_term(self) -> None:
-        """The term is the leader's; without one, the highest that is heard of."""
+        """The term is the leader's, or the highest reported if there is no leader."""
         follower = status(B, leader=A, term=4)
         candidate = status(C, role="candidate", term=9)
         leader = status(A, role="leader", leader=A, term=4)
@@ -141,7 +143,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(self.look(status(A, "dead"), follower, candidate).term, 9)
 
     def test_version(self) -> None:
-        """A group speaks what its log says, to whoever has come so far already."""
+        """The format version is the highest that a live voter reports."""
         leader = status(A, role="leader", version=NEWEST)
         behind = status(B, role="follower", version=FIRST)
         new = status(C, role="learner", version=FIRST)
@@ -151,7 +153,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertIsNone(self.look(status(A, "dead"), status(B, "dead"), new).version)
 
     def test_awaited(self) -> None:
-        """Whom an upgrade waits for its leader says, and who is of an older release."""
+        """Upgrade blockers come from the leader and from outdated members."""
         awaited = {B: "speaks version 2", C: "not connected"}
         leader = status(A, role="leader", term=4, awaited=awaited)
         deposed = status(A, role="-", term=4, awaited=awaited)
@@ -167,19 +169,19 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(self.look(status(C, "dead", speaks=FIRST)).awaited, {})
 
     def test_ahead(self) -> None:
-        """By how much log time is ahead its leader says."""
+        """``ahead_seconds`` comes from the leader."""
         leader = status(A, role="leader", ahead_seconds=90_000)
         self.assertEqual(self.look(leader, status(B)).ahead_seconds, 90_000)
         self.assertEqual(self.look(status(B)).ahead_seconds, 0)
 
     def test_commit_outlives_those_who_told_it(self) -> None:
-        """While nobody is there the last commit index stays the last that is known."""
+        """The last known commit index is kept while all members are down."""
         self.look(status(A, commit=120))
 
         self.assertEqual(self.look(status(A, "dead")).commit, 120)
 
     def test_writes_per_second(self) -> None:
-        """Writes are counted by the growth of the log in the last seconds."""
+        """The write rate is the recent growth of the commit index."""
         commit = 1000
         for _ in range(100):
             commit += 5
@@ -192,26 +194,28 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(rate, 0.0)
 
     def test_group_that_begins_anew(self) -> None:
-        """A commit index that falls is a beginning, and no rate below zero."""
+        """A falling commit index restarts the measurement instead of giving a negative
+        rate.
+        """
         self.look(status(A, commit=1000))
 
         self.assertEqual(self.look(status(A, commit=3)).writes_per_second, 0.0)
         self.assertEqual(self.look(status(A, commit=4)).writes_per_second, 4.0)
 
     def test_console_that_comes_first(self) -> None:
-        """What a group had committed before it was first heard is no writes."""
+        """Entries committed before the first status do not count as recent writes."""
         self.look(status(A, commit=0))
 
         self.assertEqual(self.look(status(A, commit=1000)).writes_per_second, 0.0)
 
     def test_gap(self) -> None:
-        """The indexes that a restore or a recovery leaves out are no writes."""
+        """An index jump after a restore or recovery does not count as writes."""
         self.look(status(A, commit=1000))
 
         self.assertEqual(self.look(status(A, commit=10**14)).writes_per_second, 0.0)
 
     def test_equal_digests(self) -> None:
-        """Equal digests at one index are found, although not all have the newest."""
+        """Digests are equal if a majority agrees at some index, even an older one."""
         group = self.look(
             status(A, digest="x", digest_index=10),
             status(B, digest="x", digest_index=10),
@@ -233,13 +237,13 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual((group.digests, group.digest_index), ("equal", 20))
 
     def test_unknown_digests(self) -> None:
-        """A minority's digests tell nothing."""
+        """A minority's digests give the result ``unknown``."""
         group = self.look(status(A, digest="x", digest_index=10), status(B), status(C))
 
         self.assertEqual((group.digests, group.digest_index), ("unknown", 0))
 
     def test_differing_digests(self) -> None:
-        """Two that differ show, until one of them has begun anew."""
+        """A digest mismatch is reported until one of the replicas restarts."""
         others = [
             status(A, digest="x", digest_index=10, uptime_seconds=90.0),
             status(C, digest="x", digest_index=10, uptime_seconds=90.0),
@@ -255,7 +259,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual((group.digests, group.digest_index), ("equal", 10))
 
     def test_dead_ones_digest(self) -> None:
-        """What a dead replica has said is not held against the others."""
+        """A dead replica's digests are dropped."""
         self.look(*[status(name, digest="x", digest_index=10) for name in (A, B)])
 
         group = self.look(status(A, digest="y", digest_index=20), status(B, "dead"))
@@ -263,11 +267,11 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(group.digests, "unknown")
 
     def test_stopped_group(self) -> None:
-        """A group that has stopped over its tables says why: they differ."""
+        """A stopped group is reported as having different digests."""
         self.assertEqual(self.look(status(A, stopped="because")).digests, "differ")
 
     def test_digests_are_forgotten(self) -> None:
-        """Of digests long past nothing is kept."""
+        """Only a limited number of recent digests is kept."""
         self.look(status(A, digest="x", digest_index=1))
         for index in range(2, DIGESTS_SEEN_MAX + 3):
             self.look(status(A, digest="y", digest_index=index))
@@ -280,7 +284,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(group.digests, "unknown")
 
     def test_replicas(self) -> None:
-        """Of a replica it is told how far behind it is, and whether it is ours."""
+        """A replica's report has its lag and whether it runs in this process."""
         statuses = [
             status(A, role="leader", commit=120, applied=120),
             status(B, commit=110, applied=100),

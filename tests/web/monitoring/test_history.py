@@ -1,4 +1,4 @@
-"""What is kept of charts and timeline."""
+"""The stored history of charts and timeline events."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class HistoryTests(SynchronousTestCase):
         return History(self.folder, "80", lambda: {f"i{n}": n for n in range(20)})
 
     def test_restart(self) -> None:
-        """A stop loses nothing, a line that is cut only itself; the gap stays one."""
+        """Samples survive a restart and a truncated line, and downtime stays a gap."""
         for began in (1000, 2000):
             history = self.start()
             history.looked(report(began, 1))
@@ -48,7 +48,7 @@ class HistoryTests(SynchronousTestCase):
         self.assertEqual(history.read(3000, 1500).samples, [second])
 
     def test_a_week(self) -> None:
-        """It comes in few samples, over renamed files, and keeps its worst moment."""
+        """A week is downsampled across rotated files, keeping its worst p99."""
         history = self.start()
         for at in range(0, HISTORY_SECONDS_MAX, 30):
             history.looked(report(at, 900 if at == 300 else 1))
@@ -63,7 +63,7 @@ class HistoryTests(SynchronousTestCase):
         self.assertEqual([each.values["p99"] for each in samples[:2]], [900, 1])
 
     def test_timeline(self) -> None:
-        """It goes on where it was."""
+        """The timeline's events and ids continue after a restart."""
         for name in ("s1r0", "s1r1"):
             history = self.start()
             timeline = Timeline(lambda: 5, history.events(), history.happened)

@@ -11,18 +11,20 @@ from cartnet.web.monitoring.report import LoadReport
 
 
 class LoadTests(SynchronousTestCase):
-    """What a console has to do."""
+    """The console's load statistics."""
 
     def setUp(self) -> None:
         self.clock = Clock()
         self.load = Load(cast(Any, self.clock))
 
     def test_idle(self) -> None:
-        """A console that nobody asks anything says so."""
+        """An idle console reports no load."""
         self.assertEqual(self.load.report(), LoadReport())
 
     def test_calls(self) -> None:
-        """Calls count for some seconds, and errors where they are ours."""
+        """Calls are counted in a sliding window, and only server faults count as
+        errors.
+        """
         self.clock.advance(100)
         for _ in range(LATENCY_WINDOW_SECONDS):
             for _ in range(8):
@@ -49,7 +51,7 @@ class LoadTests(SynchronousTestCase):
         self.assertEqual(self.load.report().websockets, 1)
 
     def test_late_loop(self) -> None:
-        """An event loop that was held shows for a while how long."""
+        """A stalled event loop's delay is reported for a while."""
         self.load.start()
         self.clock.advance(LOOP_DELAY_SECONDS)
         self.assertEqual(self.load.report().loop_delay_ms, 0)

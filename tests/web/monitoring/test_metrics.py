@@ -1,4 +1,4 @@
-"""What monitors ask: is it alive, is it ready, what does it count."""
+"""The liveness, readiness and metrics endpoints."""
 
 from __future__ import annotations
 
@@ -20,20 +20,21 @@ class MonitorTests(SynchronousTestCase):
         self.ask = self.shopping.ask
 
     def values(self) -> dict[str, float]:
-        """All samples, by name and labels."""
+        """Return all samples, by name and labels."""
         text = self.ask("GET", "/metrics", Host="127.0.0.1").body.decode()
         samples = re.findall(r"(?m)^([a-z_]+(?:{.*})?) (\S+)$", text)
         return {name: float(value) for name, value in samples}
 
     def test_health(self) -> None:
-        """The process is alive while it answers, whatever the cluster does."""
+        """/healthz succeeds even if a group has no leader."""
         self.shopping.watched.leaders = {"s1": None}
 
         self.assertEqual(self.ask("GET", "/healthz").status, 200)
 
     def test_ready(self) -> None:
-        """It is ready while calls to every group are answered here; else it names those
-        to which they are not, and why."""
+        """/readyz succeeds if all groups serve, and otherwise names the groups and
+        causes.
+        """
         ready = self.ask("GET", "/readyz")
         self.shopping.watched.leaders = {"lb": None, "s1": "s1r0", "it": None}
         without = self.ask("GET", "/readyz")
@@ -46,8 +47,7 @@ class MonitorTests(SynchronousTestCase):
         self.assertIn("without a leader: lb, it", without.json["error"]["message"])
 
     def test_not_ready_with_leaders(self) -> None:
-        """A leader that cannot be reached from here, or may not serve, is no help; each
-        cause has its metric."""
+        """An unreachable or stopped leader fails /readyz and sets a metric."""
         self.shopping.watched.silences = {"s1": "out of reach", "it": "stopped"}
 
         answer = self.ask("GET", "/readyz")
@@ -69,7 +69,7 @@ class MonitorTests(SynchronousTestCase):
         )
 
     def test_who_may_see(self) -> None:
-        """This machine may see the metrics, and whoever has the token."""
+        """/metrics is open to loopback clients and to holders of the metrics token."""
         for address, authorization, status in (
             ("127.0.0.1", "", 200),
             ("::1", "", 200),
@@ -90,7 +90,7 @@ class MonitorTests(SynchronousTestCase):
             self.assertEqual(answer.status, status, (address, authorization))
 
     def test_loopback_for_others(self) -> None:
-        """Neither another site's page in a browser here nor a proxy here opens them."""
+        """DNS rebinding and local proxies do not count as loopback access."""
         for headers in (
             {"Host": "evil.example:8080"},
             {"Host": "127.0.0.1.evil.example"},
@@ -103,7 +103,7 @@ class MonitorTests(SynchronousTestCase):
             self.assertEqual(answer.refusal, (401, "unauthenticated"), headers)
 
     def test_token(self) -> None:
-        """The token opens them from anywhere; where there is none, nothing does."""
+        """Remote access needs the token, and is impossible if none is configured."""
         with_token = Shopping(asset_folder(Path(self.mktemp())), "s3cret")
         without = Shopping(asset_folder(Path(self.mktemp())))
         self.addCleanup(with_token.stop)
@@ -118,7 +118,7 @@ class MonitorTests(SynchronousTestCase):
         self.assertEqual((nothing.status, none.status), (401, 401))
 
     def test_requests(self) -> None:
-        """Requests are counted by route, not by what strangers make up."""
+        """Requests are counted by route pattern, and unknown ones as ``other``."""
         self.ask("GET", "/healthz")
         self.ask("GET", "/healthz")
         self.ask("GET", "/api/v1/orders/one")
@@ -141,7 +141,7 @@ class MonitorTests(SynchronousTestCase):
         self.assertEqual(values[f'{seconds}{{method="GET",route="/healthz"}}'], 2)
 
     def test_calls(self) -> None:
-        """Calls are counted by what came of them."""
+        """Calls are counted by their result code."""
         self.shopping.token()
         bad = {"username": "ann", "password": f"not {PASSWORD}"}
         self.shopping.api("POST", "/session", bad)
@@ -154,7 +154,7 @@ class MonitorTests(SynchronousTestCase):
         self.assertEqual(values['cartnet_call_seconds_count{call="login"}'], 2)
 
     def test_cluster(self) -> None:
-        """Commits, terms, leaders, lag, queues, sockets and the loop are there."""
+        """The cluster report's values are exported as gauges."""
         self.shopping.watched.leaders["it"] = None
 
         values = self.values()
@@ -179,11 +179,11 @@ class MonitorTests(SynchronousTestCase):
         self.assertNotIn('cartnet_group_version{group="it"}', values)
 
     def test_elections(self) -> None:
-        """Each new leader counts once, however often it is looked."""
+        """Each election is counted once, however often the metrics are scraped."""
         timeline = self.shopping.watched.timeline
         timeline += [event(1, "leader", "s1"), event(2, "transferred", "it")]
         first = self.values()
-        # A transfer that was asked for is an election once it is seen.
+        # A requested transfer becomes an election once its new leader is observed.
         timeline[1] = event(2, "leader", "it")
         timeline += [event(3, "leader", "s1"), event(4, "died", "it")]
         self.values()

@@ -28,7 +28,7 @@ EPOCH = 1_700_000_000
 
 
 class Watcher:
-    """An operator's page."""
+    """A fake subscriber that records the reports it receives."""
 
     def __init__(self) -> None:
         self.writable = True
@@ -46,12 +46,12 @@ class Watcher:
 
     @property
     def told(self) -> list[str]:
-        """What the timeline has said, report after report."""
+        """The texts of all timeline events received, in order."""
         return [event.text for report in self.reports for event in report.timeline]
 
 
 class ObserverTests(SynchronousTestCase):
-    """This process runs the balancers, another the shard and the inventory."""
+    """The balancers run in this process, and the shard and inventory in another."""
 
     def setUp(self) -> None:
         self.world = World()
@@ -100,10 +100,10 @@ class ObserverTests(SynchronousTestCase):
         return {each.name: each.state for each in report.replicas}
 
     def asked(self) -> int:
-        """How often s1r0 was asked how it is."""
+        """Return the number of status requests sent to s1r0."""
         return self.ports.asked.count(("s1r0", "status"))
 
-    # --- What it says ----------------------------------------------------------------
+    # --- Reports ---
 
     def test_report(self) -> None:
         """A report has every group and replica, in the configuration's order."""
@@ -134,7 +134,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(report.timeline, ())
 
     def test_form(self) -> None:
-        """Every event is a whole report, with all of a status in each replica."""
+        """Every event is a complete report, with each replica's full status."""
         self.observer.subscribe(self.watcher)
         event = msgspec.json.decode(self.watcher.raw[0])
 
@@ -163,7 +163,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(replica["peers"][0], peer)
 
     def test_two_leaders(self) -> None:
-        """Of two that say that they lead the one with the higher term does."""
+        """If two replicas claim leadership, the higher term wins."""
         self.world.leaders["s1r1"] = 4
 
         report = self.report()
@@ -176,10 +176,10 @@ class ObserverTests(SynchronousTestCase):
             [each.text for each in report.timeline], ["s1r1 leads s1 in term 4"]
         )
 
-    # --- Looks -----------------------------------------------------------------------
+    # --- Polling ---
 
     def test_pace(self) -> None:
-        """It looks four times a second while watched, and once while not."""
+        """It polls four times a second with subscribers, and once a second without."""
         before = self.asked()
         self.pass_time(10)
         self.assertApproximates(self.asked() - before, 10, 1)
@@ -198,7 +198,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertLess(len(self.watcher.raw), 43)
 
     def test_process_that_hangs(self) -> None:
-        """A process that hangs holds up nobody, and is asked again when it answers."""
+        """A hung process delays no report and is not polled until it responds."""
         self.observer.subscribe(self.watcher)
         self.there.hangs = True
         before = self.asked()
@@ -219,7 +219,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(self.states(self.watcher.reports[-1])["s1r0"], "alive")
 
     def test_fresh_report(self) -> None:
-        """Who asks gets the cluster as it is, and many who ask cost one look."""
+        """A requested report is current, and repeated requests share one poll."""
         before = self.asked()
         for _ in range(20):
             self.report()
@@ -232,7 +232,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(self.asked(), before + 1)
 
     def test_report_after_an_action(self) -> None:
-        """What was done shows in the very next report, once, with who did it."""
+        """An operator's action appears once in the next report, with the username."""
         self.report()
         self.successResultOf(self.there.supervisor.kill("s1r1"))
         self.observer.noted("died", "s1", "s1r1", "s1r1 was killed", "operator")
@@ -246,7 +246,7 @@ class ObserverTests(SynchronousTestCase):
         )
 
     def test_report_while_a_process_hangs(self) -> None:
-        """Who asks waits for those that hang a little, no longer."""
+        """A report waits only briefly for a hung process."""
         self.pass_time(OBSERVE_SECONDS)
         self.there.hangs = True
         asking = Deferred.fromCoroutine(self.observer.report())
@@ -257,7 +257,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(self.states(self.successResultOf(asking))["lb0"], "alive")
 
     def test_stop(self) -> None:
-        """Who waits for a report when the console stops is told so."""
+        """A pending report fails with ``unavailable`` when the console stops."""
         self.pass_time(OBSERVE_SECONDS)
         self.there.hangs = True
         asking = Deferred.fromCoroutine(self.observer.report())
@@ -268,10 +268,10 @@ class ObserverTests(SynchronousTestCase):
             self.failureResultOf(asking, Refused).value.code, "unavailable"
         )
 
-    # --- Watchers --------------------------------------------------------------------
+    # --- Subscribers ---
 
     def test_timeline(self) -> None:
-        """A watcher is told at first what was before, then what is new, each once."""
+        """A subscriber gets past events first, then each new event once."""
         self.observer.noted("paused", "s1", "s1r2", "s1r2 was paused", "operator")
         self.observer.subscribe(self.watcher)
         self.look()
@@ -288,7 +288,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(late.told, self.watcher.told)
 
     def test_first_event_is_bounded(self) -> None:
-        """Of a long past a watcher is told the newest part."""
+        """A new subscriber gets only the most recent events."""
         for at in range(TIMELINE_SHOWN_FIRST + 5):
             self.observer.noted("died", "s1", f"s1r{at}", f"{at}", "operator")
 
@@ -297,7 +297,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(len(self.watcher.told), TIMELINE_SHOWN_FIRST)
 
     def test_one_encoding(self) -> None:
-        """Watchers that have been told the same share one encoding."""
+        """Subscribers at the same position share one encoded report."""
         watchers = [Watcher() for _ in range(5)]
         for watcher in watchers:
             self.observer.subscribe(watcher)
@@ -308,7 +308,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(watchers[0].told, ["s1r1 died"])
 
     def test_slow_watcher(self) -> None:
-        """A watcher that does not keep up gets one report for all that it missed."""
+        """A slow subscriber gets one report with all the events that it missed."""
         subscription = self.observer.subscribe(self.watcher)
         self.watcher.writable = False
         for _ in range(3):
@@ -327,7 +327,7 @@ class ObserverTests(SynchronousTestCase):
     # --- Conservation ----------------------------------------------------------------
 
     def test_conservation(self) -> None:
-        """Whether stock is conserved is asked every few seconds while watched."""
+        """Stock conservation is checked periodically for subscribers."""
         self.observer.subscribe(self.watcher)
         self.look()
         conserved = Conservation(conserved=True, items=3, revision=7)
@@ -339,11 +339,11 @@ class ObserverTests(SynchronousTestCase):
         self.assertIs(self.watcher.reports[-1].conservation.conserved, False)
 
     def test_conservation_in_a_report(self) -> None:
-        """Who asks for one report is told of the stock, too."""
+        """A one-off report also includes the conservation result."""
         self.assertIs(self.report().conservation.conserved, True)
 
     def test_nobody_tells_of_the_stock(self) -> None:
-        """Where the inventory does not answer it is not known, at once or in time."""
+        """The conservation result is unknown while the inventory does not respond."""
         self.observer.subscribe(self.watcher)
         self.look()
         del self.world.leaders["it0"]

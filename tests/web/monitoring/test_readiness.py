@@ -19,7 +19,7 @@ def balancer(name: str, reason: str | None, *, here: bool = False) -> ReplicaRep
 
 
 class ReasonTests(SynchronousTestCase):
-    """Which replicas' reasons make a console not ready."""
+    """The rules for which replicas can make a console not ready."""
 
     def test_own_process(self) -> None:
         """A replica in the console's process counts even if others are ready."""

@@ -21,7 +21,7 @@ GROUP = group_of_addresses("s1", "shard", ("h:1", "h:2", "h:3"))
 
 
 class TimelineTests(SynchronousTestCase):
-    """What has happened to a group of three."""
+    """The timeline of a group of three."""
 
     def setUp(self) -> None:
         self.now = 1000.0
@@ -45,12 +45,12 @@ class TimelineTests(SynchronousTestCase):
         self.statuses[name] = Status(name, address, "s1", state, **known)
 
     def become(self, name: str, state: Any, **more: Any) -> None:
-        """Have a replica be in a state, and somebody look."""
+        """Set a replica's state and poll."""
         self.set(name, state, **more)
         self.look()
 
     def lead(self, leader: str | None, term: int) -> None:
-        """Have one lead those that are alive, and somebody look."""
+        """Set the leader of all live replicas and poll."""
         for name, status in self.statuses.items():
             role = "leader" if name == leader else "follower"
             if status.state == "alive":
@@ -58,7 +58,7 @@ class TimelineTests(SynchronousTestCase):
         self.look()
 
     def news(self) -> list[Event]:
-        """What is new since this was asked last."""
+        """Return the events since the previous call."""
         position, self.position = self.position, self.timeline.position
         return list(self.timeline.since(position))
 
@@ -66,13 +66,15 @@ class TimelineTests(SynchronousTestCase):
         return [(event.kind, event.text, event.by) for event in self.news()]
 
     def test_first_look(self) -> None:
-        """What is as it is found has not happened."""
+        """The initial state produces no events."""
         self.assertEqual(self.timeline.since(0), ())
         self.look()
         self.assertEqual(self.timeline.since(0), ())
 
     def test_failover(self) -> None:
-        """A leader's death, the time without one and its successor are told."""
+        """A failover produces events for the death, the lack of a leader and the
+        successor.
+        """
         self.become("s1r0", "dead")
         self.lead(None, 3)
         self.lead("s1r1", 4)
@@ -92,7 +94,7 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual({event.group for event in events}, {"s1"})
 
     def test_database(self) -> None:
-        """Who leads without a term tells whether the database behind it answers."""
+        """With term 0, leader changes are reported as database outages."""
         self.lead("s1r0", 0)
         self.news()
         self.lead(None, 0)
@@ -108,7 +110,7 @@ class TimelineTests(SynchronousTestCase):
         )
 
     def test_states(self) -> None:
-        """Whatever becomes of a replica is told, and what becomes of it then."""
+        """Each state change of a replica, and each recovery, produces an event."""
         for state, became, again in (
             ("dead", "s1r1 died", "s1r1 was started"),
             ("paused", "s1r1 is paused", "s1r1 goes on"),
@@ -123,33 +125,33 @@ class TimelineTests(SynchronousTestCase):
             self.assertEqual([text for _, text, _ in self.said()], [became, again])
 
     def test_restart_between_looks(self) -> None:
-        """A replica that died and came back unseen shows by its age."""
+        """A restart between two polls is detected from the uptime."""
         self.become("s1r1", "alive", uptime_seconds=0.2)
         self.become("s1r1", "alive", uptime_seconds=0.4)
 
         self.assertEqual(self.said(), [("started", "s1r1 was started again", None)])
 
     def test_led_again(self) -> None:
-        """A leader that is elected again leads in a new term; no event tells twice."""
+        """A re-election of the same leader produces one event."""
         self.lead("s1r0", 5)
         self.lead("s1r0", 5)
 
         self.assertEqual(self.said(), [("leader", "s1r0 leads s1 in term 5", None)])
 
     def test_leader_that_only_we_cannot_reach(self) -> None:
-        """While the others hear their leader the group has one."""
+        """A leader that only the console cannot reach still counts as leader."""
         self.become("s1r0", "unreachable")
 
         self.assertEqual(self.said(), [("unreachable", "s1r0 cannot be reached", None)])
 
     def test_term_of_a_lone_candidate(self) -> None:
-        """A member that tries to be elected is no new leader's term."""
+        """A candidate's higher term produces no event."""
         self.become("s1r2", "alive", role="candidate", term=9)
 
         self.assertEqual(self.said(), [])
 
     def test_upgrade(self) -> None:
-        """A new version is told once, whoever is the first to speak it, or behind."""
+        """A new format version is reported once, even after a failover."""
         self.become("s1r1", "alive", role="follower", term=3, version=NEWEST)
         self.become("s1r0", "alive", role="leader", term=3, version=NEWEST)
         self.become("s1r0", "dead")
@@ -165,7 +167,7 @@ class TimelineTests(SynchronousTestCase):
         )
 
     def test_members(self) -> None:
-        """Each step is told once; who is found there at first has not come."""
+        """Each membership change is reported once, and the initial members are not."""
         steps = [("a", ""), ("ab", "b"), ("ab", "b"), ("ab", ""), ("bc", "")]
         for members, learners in steps:
             seats = Seats(dict.fromkeys(members, "h:1"), tuple(learners), 3, 1, 0)
@@ -183,7 +185,7 @@ class TimelineTests(SynchronousTestCase):
         )
 
     def test_first_start(self) -> None:
-        """A group that forms has had nothing to upgrade."""
+        """A newly bootstrapped group produces no upgrade event."""
         self.timeline = Timeline(lambda: self.now)
         self.lead(None, 0)
         for name in GROUP.names:
@@ -192,20 +194,20 @@ class TimelineTests(SynchronousTestCase):
 
         self.assertEqual([e.kind for e in self.timeline.since(0)], ["leader"])
 
-    # --- Done by an operator ---------------------------------------------------------
+    # --- Operator actions ---
 
     def kill(self) -> None:
         self.timeline.noted("died", "s1", "s1r1", "s1r1 was killed", "operator")
 
     def test_done_then_seen(self) -> None:
-        """What an operator did and what is seen of it later are one event."""
+        """An action and its later observation are merged into one event."""
         self.kill()
         self.become("s1r1", "dead")
 
         self.assertEqual(self.said(), [("died", "s1r1 was killed", "operator")])
 
     def test_seen_then_done(self) -> None:
-        """An event whose reason is known later is told again, as the same."""
+        """An observed event keeps its id when the action is recorded later."""
         self.become("s1r1", "dead")
         (seen,) = self.news()
         self.kill()
@@ -217,7 +219,9 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual(self.timeline.since(0), (done,))
 
     def test_not_mine(self) -> None:
-        """What happens to others, or at another time, is not the operator's doing."""
+        """Changes to other replicas, or at other times, are not attributed to the
+        operator.
+        """
         self.become("s1r2", "dead")
         self.become("s1r1", "dead")
         self.become("s1r1", "alive")
@@ -230,7 +234,7 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual(done, [None, None, None, "operator", None])
 
     def test_killed_twice(self) -> None:
-        """Each kill is an event of its own."""
+        """Each kill produces its own event."""
         for _ in range(2):
             self.become("s1r1", "dead")
             self.kill()
@@ -243,7 +247,7 @@ class TimelineTests(SynchronousTestCase):
         )
 
     def test_faults(self) -> None:
-        """A replica that is isolated looks unreachable: one event all the same."""
+        """Isolating a replica and observing it as unreachable produce one event."""
         for first in (True, False):
             for kind, text, state in (
                 ("isolated", "s1r1 was isolated", "unreachable"),
@@ -258,7 +262,7 @@ class TimelineTests(SynchronousTestCase):
                 self.assertEqual(self.said(), [(kind, text, "operator")])
 
     def test_transferred(self) -> None:
-        """An office that was handed over is one event: the new leader's."""
+        """A leadership transfer and the resulting election produce one event."""
         for first, leader in ((True, "s1r1"), (False, "s1r2")):
             term = 4 if first else 5
             if first:
@@ -274,10 +278,10 @@ class TimelineTests(SynchronousTestCase):
                 ("leader", f"{text}, which leads s1 in term {term}", term, "operator"),
             )
 
-    # --- Bounds ----------------------------------------------------------------------
+    # --- Limits ---
 
     def test_bounded(self) -> None:
-        """The newest events are remembered, and of those the newest shown first."""
+        """Only the newest events are kept, and a new subscriber gets fewer still."""
         for _ in range(TIMELINE_EVENTS_MAX):
             self.become("s1r1", "dead")
             self.become("s1r1", "alive")

@@ -1,4 +1,4 @@
-"""Pages and assets: kept by browsers as long as is right, small where they can be."""
+"""Pages and assets: versioning, caching and compression."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from tests.web.shopping import Shopping, asset_folder
 
 
 class PagesTests(SynchronousTestCase):
-    """What a folder becomes."""
+    """Loading pages and assets from a folder."""
 
     def test_version(self) -> None:
-        """Any change of any asset, and of its name, changes where all of them are."""
+        """Changing or renaming any asset changes the version hash."""
         folder = asset_folder(Path(self.mktemp()))
         versions = [Pages(folder).version]
         (folder / "js" / "a.js").write_text("other")
@@ -29,7 +29,7 @@ class PagesTests(SynchronousTestCase):
         self.assertEqual(Pages(folder).version, versions[-1])
 
     def test_own_pages(self) -> None:
-        """Every asset that the console's own pages name is there."""
+        """Every asset that the shipped pages refer to exists."""
         pages = Pages(resource("web_console"))
         for name in ("index.html", "operator.html", "404.html"):
             page = pages.page(name)
@@ -41,7 +41,7 @@ class PagesTests(SynchronousTestCase):
 
 
 class ServedTests(SynchronousTestCase):
-    """How they are served."""
+    """Serving pages and assets over HTTP."""
 
     def setUp(self) -> None:
         folder = asset_folder(Path(self.mktemp()))
@@ -51,7 +51,7 @@ class ServedTests(SynchronousTestCase):
         self.version = Pages(folder).version
 
     def test_nothing_there(self) -> None:
-        """A browser that goes where nothing is gets a page, a program JSON."""
+        """An unknown path gets an HTML 404 for browsers and JSON for API clients."""
         html = {"Accept": "text/html,application/xhtml+xml,*/*;q=0.8"}
         for path in ("/nope", "/operator/nope", "/404.html", "/%00"):
             page = self.ask("GET", path, **html)
@@ -68,14 +68,14 @@ class ServedTests(SynchronousTestCase):
         self.assertEqual(self.ask("PUT", "/", **html).refusal, (405, "bad_request"))
 
     def test_slash(self) -> None:
-        """The operator's page is found with a slash behind it, too."""
+        """/operator/ redirects to /operator."""
         moved = self.ask("GET", "/operator/")
 
         self.assertEqual((moved.status, moved.headers["location"]), (308, "/operator"))
         self.assertEqual(self.ask("GET", "/operator").status, 200)
 
     def test_pages(self) -> None:
-        """Pages are asked for every time, and sent only where they have changed."""
+        """Pages are revalidated every time, and get 304 if they are unchanged."""
         page = self.ask("GET", "/")
         again = self.ask("GET", "/", If_None_Match=page.headers["etag"])
         weak = self.ask("GET", "/", If_None_Match='"x", W/' + page.headers["etag"])
@@ -89,7 +89,7 @@ class ServedTests(SynchronousTestCase):
         self.assertEqual(self.ask("GET", "/operator").status, 200)
 
     def test_assets(self) -> None:
-        """Assets may be kept for ever; another version's are not there."""
+        """Assets are immutable, and other versions' assets are not found."""
         asset = self.ask("GET", f"/static/{self.version}/js/a.js")
 
         self.assertEqual(asset.status, 200)
@@ -112,7 +112,7 @@ class ServedTests(SynchronousTestCase):
             self.assertEqual(answer.headers["cache-control"], "no-store")
 
     def test_gzip(self) -> None:
-        """Who takes gzip gets it, under a tag of its own, where it is smaller."""
+        """Clients that accept gzip get it, with a separate ETag."""
         path = f"/static/{self.version}/js/a.js"
         plain = self.ask("GET", path)
         for accept in ("gzip", "br, gzip;q=0.5", "*"):
@@ -126,7 +126,7 @@ class ServedTests(SynchronousTestCase):
             self.assertNotIn("content-encoding", answer.headers, accept)
 
     def test_icon(self) -> None:
-        """The icon that browsers ask for is there."""
+        """/favicon.ico serves the SVG icon."""
         answer = self.ask("GET", "/favicon.ico")
 
         self.assertEqual(answer.status, 200)

@@ -1,4 +1,4 @@
-"""WebSockets: who may come in, what may be said, who does not read, who leaves."""
+"""WebSockets: admission, messages, sessions, backpressure and shutdown."""
 
 from __future__ import annotations
 
@@ -46,13 +46,13 @@ class SocketTestCase(SynchronousTestCase):
 
 
 class HandshakeTests(SocketTestCase):
-    """Who may come in."""
+    """The admission of new WebSockets."""
 
     def refusal(self, **headers: str | None) -> tuple[int, str]:
         return self.visiting.knock(**headers).refusal()
 
     def test_origins(self) -> None:
-        """The console's own pages may come, and programs, which have none."""
+        """Only the console's own origin, or no origin, is accepted."""
         for origin in (f"http://{HOST}", f"HTTP://{HOST.upper()}", None):
             self.visiting.visit(Origin=origin)
 
@@ -68,7 +68,7 @@ class HandshakeTests(SocketTestCase):
         self.assertEqual(self.calls.asked, [])
 
     def test_no_websocket(self) -> None:
-        """What is no WebSocket of this version is refused, and told what would be."""
+        """An invalid upgrade request gets an HTTP error with the usual headers."""
         visitor = self.visiting.knock(Upgrade=None, Connection=None)
         self.assertEqual(visitor.refusal(), (426, "bad_request"))
         self.assertIn(b"\r\nUpgrade: websocket", visitor.answer)
@@ -81,7 +81,7 @@ class HandshakeTests(SocketTestCase):
         self.assertIn(b"\r\nContent-Security-Policy: default-src", visitor.answer)
 
     def test_cookie(self) -> None:
-        """The cookie's session is that of the requests without one of their own."""
+        """Requests without their own session use the cookie's."""
         visitor = self.visiting.visit(Cookie=f"theme=dark; {COOKIE}; x=y")
 
         visitor.ask(1, "whoami")
@@ -92,7 +92,7 @@ class HandshakeTests(SocketTestCase):
         )
 
     def test_bad_cookies(self) -> None:
-        """What is no cookie of ours opens nothing."""
+        """Malformed or misnamed cookies give no session."""
         secure_name = "__Host-cartnet_session=s1.mine"
         for cookie in (
             "cartnet_session",
@@ -105,7 +105,7 @@ class HandshakeTests(SocketTestCase):
             self.assertEqual(visitor.heard()[0]["ok"]["user"], None, cookie)
 
     def test_sockets_of_a_session(self) -> None:
-        """A session has so many sockets; one that goes makes room."""
+        """WebSockets are limited per session, and closing one frees a slot."""
         mine = [
             self.visiting.visit(Cookie=COOKIE)
             for _ in range(WEBSOCKETS_PER_SESSION_MAX)
@@ -120,7 +120,7 @@ class HandshakeTests(SocketTestCase):
         self.visiting.visit(Cookie=COOKIE)
 
     def test_sockets_of_an_address(self) -> None:
-        """An address has so many sockets; this machine is spared."""
+        """WebSockets are limited per address, except for loopback, and in total."""
         for _ in range(WEBSOCKETS_PER_ADDRESS_MAX):
             self.visiting.visit()
         self.assertEqual(self.refusal(), (429, "rate_limited"))
@@ -132,7 +132,7 @@ class HandshakeTests(SocketTestCase):
         self.assertIn(b"\r\nRetry-After: ", visitor.answer)
 
     def test_refused_and_not_gone(self) -> None:
-        """One that was refused and does not hang up is cut off, and counts no more."""
+        """A rejected client that stays connected is dropped and no longer counted."""
         visitor = self.visiting.knock(Sec_WebSocket_Key="short")
         self.assertEqual(self.visiting.sockets.count, 1)
 
@@ -145,10 +145,10 @@ class HandshakeTests(SocketTestCase):
 
 
 class MessageTests(SocketTestCase):
-    """Requests and their answers, in frames."""
+    """Requests and responses over a WebSocket."""
 
     def test_answers_in_any_order(self) -> None:
-        """Requests are in flight together, and answered as they are done."""
+        """Requests run concurrently, and responses are sent as they finish."""
         visitor = self.visiting.visit()
 
         visitor.ask(1, "get_cart")
@@ -160,7 +160,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(visitor.heard(), [{"id": 1, "ok": {"version": 1}}])
 
     def test_bad_messages_do_no_harm(self) -> None:
-        """Each bad message gets one error, and the socket lives."""
+        """Each invalid message gets one error, and the socket stays open."""
         visitor = self.visiting.visit()
         for line in lines_like(SAMPLES, count=2_000):
             try:
@@ -177,7 +177,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(visitor.codes(), [("last", "ok")])
 
     def test_garbage(self) -> None:
-        """Whatever bytes come, a socket answers or closes, and the next one lives."""
+        """Random bytes cause no exception and leave no socket behind."""
         random = Random(4)
         for _ in range(100):
             visitor = self.visiting.visit()
@@ -191,14 +191,16 @@ class MessageTests(SocketTestCase):
         self.assertEqual(failures, [])
 
     def garbage(self, random: Random) -> bytes:
-        """Bytes that begin as a frame does, more or less."""
+        """Return a frame with a randomly damaged header, possibly truncated."""
         data = bytearray(frame(random.randbytes(random.randrange(200))))
         for _ in range(random.randrange(4)):
             data[random.randrange(min(8, len(data)))] = random.randrange(256)
         return bytes(data[: random.randrange(1, len(data) + 1)])
 
     def test_frames_that_close(self) -> None:
-        """What is no text in frames of ours closes the socket, and says why."""
+        """A binary, invalid or oversized frame closes the socket with the matching
+        code.
+        """
         large = b" " * (WEBSOCKET_FRAME_BYTES_MAX + 1)
         ask = b'{"id":1,"call":"whoami"}'
         for name, data, code in (
@@ -222,7 +224,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(self.visiting.sockets.count, 0)
 
     def test_log_of_frames(self) -> None:
-        """One who breaks the rules again and again is one line of our log, no more."""
+        """Repeated protocol violations produce one log line, and none from Autobahn."""
         others: list[LogEvent] = []
         globalLogPublisher.addObserver(others.append)  # type: ignore[arg-type]
         self.addCleanup(globalLogPublisher.removeObserver, others.append)
@@ -238,7 +240,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual([e for e in others if "autobahn" in e["log_namespace"]], [])
 
     def test_largest_message(self) -> None:
-        """A message of the largest size is taken, in one frame or in several."""
+        """A message of the maximum size is accepted, in one frame or several."""
         ask = b'{"id":1,"call":"whoami"}'.ljust(WEBSOCKET_FRAME_BYTES_MAX)
         visitor = self.visiting.visit()
 
@@ -251,7 +253,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(len(self.calls.asked), 2)
 
     def test_large_answers(self) -> None:
-        """An answer of any size arrives whole, in frames of bounded size."""
+        """A large response arrives complete, split into frames of limited size."""
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
         visitor = self.visiting.visit()
@@ -267,7 +269,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(visitor.codes(), [(2, "ok")])
 
     def test_too_much_in_flight(self) -> None:
-        """One request too many is refused, and may be sent again later."""
+        """A request over the in-flight limit gets ``overloaded`` and can be retried."""
         visitor = self.visiting.visit()
         for number in range(REQUESTS_PER_WEBSOCKET_MAX):
             visitor.ask(number, "get_cart")
@@ -280,7 +282,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(visitor.codes(), [(0, "ok")])
 
     def test_too_many_watches(self) -> None:
-        """One watch too many is refused."""
+        """A watch over the limit gets ``overloaded``."""
         visitor = self.visiting.visit()
         for number in range(WATCHES_PER_WEBSOCKET_MAX + 1):
             visitor.ask(number, "watch_inventory")
@@ -289,7 +291,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(len(self.source.subscriptions), WATCHES_PER_WEBSOCKET_MAX)
 
     def test_honest_timeout(self) -> None:
-        """A request without an answer is said to have an unknown outcome."""
+        """A request that takes too long gets ``timeout`` and no later response."""
         visitor = self.visiting.visit()
         visitor.ask(1, "checkout")
         self.visiting.pass_time(REQUEST_TIMEOUT + 1)
@@ -317,7 +319,9 @@ class MessageTests(SocketTestCase):
         self.assertEqual(self.source.subscriptions, [])
 
     def test_errors_are_told(self) -> None:
-        """A refusal is told; what broke is logged, and nothing of it is told."""
+        """API errors are passed on, and unexpected ones are logged and sent as
+        ``internal``.
+        """
         self.calls.answers["whoami"] = refuse("unauthenticated")
         visitor = self.visiting.visit()
         visitor.ask(1, "whoami")
@@ -342,7 +346,7 @@ class SessionTests(SocketTestCase):
         return {}
 
     def test_login(self) -> None:
-        """A login's session counts from then on."""
+        """After a login, later requests use the new session."""
         visitor = self.visiting.visit(Cookie=COOKIE)
         visitor.ask(1, "login")
         visitor.ask(2, "whoami")
@@ -366,7 +370,7 @@ class SessionTests(SocketTestCase):
         self.assertEqual(other.codes(), [(1, "ok")])
 
     def test_logout_here(self) -> None:
-        """Who logs out on a socket keeps it, without the session or its watches."""
+        """The socket that logs out stays open without its session's watches."""
         mine, other = (self.visiting.visit(Cookie=COOKIE) for _ in range(2))
         mine.ask(1, "watch_cart")
         mine.ask(2, "watch_inventory")
@@ -381,7 +385,7 @@ class SessionTests(SocketTestCase):
         self.assertEqual(other.farewell(), 4401)
 
     def test_watch_of_another_session(self) -> None:
-        """A watch ends with the session that it was begun with."""
+        """A watch ends when the session that started it is logged out."""
         visitor = self.visiting.visit(Cookie=COOKIE)
         visitor.ask(1, "watch_cart", session="s1.other")
         visitor.heard()
@@ -393,10 +397,10 @@ class SessionTests(SocketTestCase):
 
 
 class PaceTests(SocketTestCase):
-    """Those who do not read, or say nothing."""
+    """Clients that are slow to read, or silent."""
 
     def test_slow_reader(self) -> None:
-        """Watches merge and requests wait until what was sent has been read."""
+        """Watches and requests pause until the client has read its pending output."""
         visitor = self.visiting.visit()
         visitor.ask(1, "watch_inventory")
         visitor.heard()
@@ -417,7 +421,7 @@ class PaceTests(SocketTestCase):
         self.assertEqual(visitor.codes(), [(2, "ok"), (3, "ok")])
 
     def test_slow_again(self) -> None:
-        """What was held is taken one by one, as far as it is read."""
+        """Queued requests stop again as soon as the client stops reading."""
         visitor = self.visiting.visit()
         visitor.stop_reading()
         for number in range(3):
@@ -437,7 +441,7 @@ class PaceTests(SocketTestCase):
         self.assertTrue(visitor.is_read)
 
     def test_large_answers_wait(self) -> None:
-        """A burst of calls with large answers is taken as fast as these are there."""
+        """A burst of calls with large responses is dispatched a few at a time."""
         visitor = self.visiting.visit()
         for number in range(REQUESTS_PER_WEBSOCKET_MAX):
             visitor.ask(number, "get_inventory")
@@ -454,7 +458,7 @@ class PaceTests(SocketTestCase):
         self.assertTrue(visitor.is_read)
 
     def test_unread_answers(self) -> None:
-        """One who leaves too much unread is cut off; others notice nothing."""
+        """Only the client with too much unread output is dropped."""
         visitor, other = self.visiting.visit(), self.visiting.visit()
         large = {"items": "x" * 1_000_000}
         count = SEND_BUFFER_BYTES_MAX // 1_000_000
@@ -474,7 +478,9 @@ class PaceTests(SocketTestCase):
         self.assertEqual(other.codes(), [(1, "ok")])
 
     def test_all_that_is_unread(self) -> None:
-        """What all leave unread together is bounded; who reads again counts no more."""
+        """The total unread output is limited, and a client that catches up frees its
+        share.
+        """
         megabytes = WEBSOCKETS_UNREAD_BYTES_MAX // 1_000_000
         large = {"items": "x" * 1_000_000}
         visitors = [self.visiting.visit() for _ in range(megabytes // 4 + 1)]
@@ -501,7 +507,7 @@ class PaceTests(SocketTestCase):
         self.assertFalse(any(visitor.is_gone for visitor in visitors))
 
     def test_pings_of_a_slow_reader(self) -> None:
-        """Who does not read its pongs gets but one for all that it pings meanwhile."""
+        """A client that is not reading gets one pong for all its pings."""
         visitor = self.visiting.visit()
         visitor.stop_reading()
         for number in range(3):
@@ -513,7 +519,7 @@ class PaceTests(SocketTestCase):
         self.assertEqual(visitor.frames(), [(PONG, b"2")])
 
     def test_unfinished_message(self) -> None:
-        """A message that does not end is not waited for, however steadily it comes."""
+        """A message that stays incomplete for too long drops the connection."""
         visitor, fit = self.visiting.visit(), self.visiting.visit()
         for each in (visitor, fit):
             each.say(b'{"id": 1,', fin=False)
@@ -527,7 +533,7 @@ class PaceTests(SocketTestCase):
         self.assertEqual(fit.codes(), [(1, "ok")])
 
     def test_unfinished_and_unread(self) -> None:
-        """A message is not late for the time in which this side did not read it."""
+        """The message timeout excludes time when the server was not reading."""
         visitor = self.visiting.visit()
         visitor.stop_reading()
         visitor.ask(1, "whoami")
@@ -540,7 +546,7 @@ class PaceTests(SocketTestCase):
         self.assertEqual(visitor.codes(), [(1, "ok"), (2, "ok")])
 
     def test_silence(self) -> None:
-        """A silent one is asked for a sign of life, and is cut off without one."""
+        """A silent client is pinged, and dropped if it does not respond."""
         visitor, dead = self.visiting.visit(), self.visiting.visit()
         self.visiting.pass_time(WEBSOCKET_PING_SECONDS + 1)
         self.assertEqual(visitor.frames(), [(PING, b"")])
@@ -552,7 +558,7 @@ class PaceTests(SocketTestCase):
         self.assertTrue(dead.transport.aborted)
 
     def test_idleness(self) -> None:
-        """One that asks nothing for long is sent away; who watches may stay."""
+        """An idle client is closed, unless it has a watch."""
         idle, watching = self.visiting.visit(), self.visiting.visit()
         watching.ask(1, "watch_inventory")
         for _ in range(round(IDLE_SECONDS_MAX / 10) + 1):
@@ -564,7 +570,7 @@ class PaceTests(SocketTestCase):
         self.assertFalse(watching.is_gone)
 
     def test_farewell(self) -> None:
-        """A close is answered, and the connection ends even where it is not read."""
+        """A close frame ends the connection even if the client is not reading."""
         visitor = self.visiting.visit()
         visitor.stop_reading()
         visitor.say(b"\x03\xe8", CLOSE)
@@ -576,13 +582,13 @@ class PaceTests(SocketTestCase):
 
 
 class StopTests(SocketTestCase):
-    """The end."""
+    """Shutdown and lost connections."""
 
     def stop(self) -> Deferred[None]:
         return Deferred.fromCoroutine(self.visiting.sockets.stop())
 
     def test_stop(self) -> None:
-        """What is in hand is answered, then everybody hears a farewell."""
+        """Shutdown finishes the requests in flight, then closes with 1001."""
         visitor, other = self.visiting.visit(), self.visiting.visit()
         visitor.ask(1, "get_cart")
         stopped = self.stop()
@@ -602,7 +608,7 @@ class StopTests(SocketTestCase):
         self.successResultOf(stopped)
 
     def test_stop_is_bounded(self) -> None:
-        """Neither a call that takes for ever nor a deaf one holds the end up."""
+        """Neither a hung call nor an unresponsive client can block shutdown."""
         visitor = self.visiting.visit()
         visitor.ask(1, "get_cart")
         stopped = self.stop()

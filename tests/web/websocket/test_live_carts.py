@@ -37,7 +37,7 @@ PRICED = {
 
 
 class Browser:
-    """Who watches a cart."""
+    """A fake sink that records a cart watch's events."""
 
     def __init__(self) -> None:
         self.writable = True
@@ -58,7 +58,7 @@ class Browser:
 
 
 class CartsTests(SynchronousTestCase):
-    """Live carts, between a shard and browsers."""
+    """Live carts, with a scripted shard."""
 
     def setUp(self) -> None:
         self.balancing = Balancing()
@@ -83,7 +83,7 @@ class CartsTests(SynchronousTestCase):
         return Deferred.fromCoroutine(self.carts.watch(asked))
 
     def watch(self, cart: dict[str, Any] = CART) -> Browser:
-        """Watch as a socket does: subscribe as soon as there is something to."""
+        """Start a watch, and subscribe once the first cart arrives."""
         browser = Browser()
 
         def subscribe(watching: Watching) -> None:
@@ -106,7 +106,7 @@ class CartsTests(SynchronousTestCase):
         return failure.value.code
 
     def test_priced(self) -> None:
-        """A cart is shown with names, prices and its total, and so is each change."""
+        """The cart and each change to it are sent with names, prices and the total."""
         browser = self.watch()
         self.push(**{**CART, "version": 4, "items": [], "pending": "o1"})
 
@@ -116,7 +116,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual((asked["call"], asked["session"]), ("watch_cart", "s1.token"))
 
     def test_not_taken_back(self) -> None:
-        """A source that lags behind what was shown is not shown, until it is ahead."""
+        """An older cart version from a lagging replica is not sent."""
         browser = self.watch()
 
         self.push(**{**CART, "version": 2})
@@ -125,7 +125,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(browser.versions, [3, 4])
 
     def test_keepalive(self) -> None:
-        """That nothing has changed is not worth an event."""
+        """A keepalive or an unchanged cart produces no event."""
         browser = self.watch()
 
         self.push()
@@ -134,7 +134,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(browser.versions, [3])
 
     def test_source_that_is_cut_off(self) -> None:
-        """A source that goes on hearing no leader is left for another."""
+        """After repeated stale events, the watch switches to another replica."""
         self.watch()
 
         self.push(stale=True)
@@ -144,7 +144,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(self.shard.calls, ["watch_cart", "cancel", "watch_cart"])
 
     def test_price_changes(self) -> None:
-        """A new price or name sends the cart anew; new stock alone does not."""
+        """A new price or name resends the cart, but a stock change does not."""
         browser = self.watch()
         inventory = self.balancing.inventory
 
@@ -165,7 +165,7 @@ class CartsTests(SynchronousTestCase):
         )
 
     def test_while_the_inventory_is_out(self) -> None:
-        """Carts change on while the inventory is out, at the last known prices (L5)."""
+        """While the inventory is down, carts use the last known prices (L5)."""
         self.balancing.inventory.crash()
         self.clock.run_for(1)
 
@@ -174,7 +174,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(browser.events, [PRICED])
 
     def test_failover(self) -> None:
-        """A source that ends is replaced; nothing is sent for that alone."""
+        """A failover of the shard produces no event of its own."""
         browser = self.watch()
 
         self.shard.crash()
@@ -187,7 +187,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual((browser.versions, browser.ended), ([3, 4], []))
 
     def test_slow_browser(self) -> None:
-        """A browser that does not keep up gets the latest cart, once."""
+        """A slow browser gets only the latest cart, once."""
         browser = self.watch()
         browser.writable = False
         for version in range(4, 9):
@@ -201,7 +201,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(browser.versions, [3, 8])
 
     def test_end_of_the_session(self) -> None:
-        """A session's end ends the watch, and says so."""
+        """The watch ends with ``unauthenticated`` when its session ends."""
         browser = self.watch()
         request_id = self.shard.asked_for[-1]["id"]
         self.shard.conversations[-1].reply(request_id, error("unauthenticated"))
@@ -211,7 +211,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(self.shard.calls, ["watch_cart"])
 
     def test_without_a_session(self) -> None:
-        """Whoever has none, or another group's, is refused and nobody is asked."""
+        """A missing or non-shard session is rejected without contacting the shard."""
         for session, code in (
             (None, "unauthenticated"),
             ("s9.token", "unauthenticated"),
@@ -221,7 +221,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(self.shard.asked_for, [])
 
     def test_session_that_is_none(self) -> None:
-        """Whose session the shard does not know is refused."""
+        """A session that the shard does not know is rejected."""
         self.shard.answer = lambda request: error("unauthenticated")
         begun = self.begin()
         self.clock.run_for(0.2)
@@ -229,7 +229,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(self.refused(begun), "unauthenticated")
 
     def test_shard_is_out(self) -> None:
-        """Where the shard says nothing in time the watch is refused, and over."""
+        """If the shard does not respond in time, the watch fails and is not retried."""
         self.shard.hangs = True
         begun = self.begin()
         self.clock.run_for(REQUEST_TIMEOUT + 0.1)
@@ -241,7 +241,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(self.shard.calls.count("watch_cart"), 1)
 
     def test_unwanted(self) -> None:
-        """A watch that nobody subscribes to any more is ended by itself."""
+        """A watch that gets no subscriber is cancelled automatically."""
         begun = self.begin()
         self.clock.run_for(0.1)
 
@@ -251,7 +251,7 @@ class CartsTests(SynchronousTestCase):
         self.assertEqual(self.shard.calls, ["watch_cart", "cancel"])
 
     def test_cancel(self) -> None:
-        """Nothing follows on a cancel, and the shard hears of it."""
+        """Cancelling stops the events and cancels the watch at the shard."""
         browser = self.watch()
 
         assert browser.subscription is not None

@@ -43,9 +43,9 @@ SECONDS_MAX = 30
 
 
 class Browser(WebSocketClientProtocol):
-    """Keeps what it hears, and a table of the inventory.
+    """A client that records responses and maintains a copy of the inventory.
 
-    :ivar events: how many events it has heard.
+    :ivar events: the number of events received.
     """
 
     def __init__(self) -> None:
@@ -88,7 +88,7 @@ class Browser(WebSocketClientProtocol):
 
 
 class FirstLine(LineOnlyReceiver):
-    """Waits for the first line of what comes."""
+    """Waits for the first line received."""
 
     def __init__(self) -> None:
         self.heard: Deferred[bytes] = Deferred()
@@ -100,7 +100,7 @@ class FirstLine(LineOnlyReceiver):
 
 
 class TcpTestCase(TestCase):
-    """A server on a port of its own, over TLS or not."""
+    """A server on a real port, with or without TLS."""
 
     scheme = ""
     headers: ClassVar[dict[str, str]] = {}
@@ -174,10 +174,10 @@ class TcpTestCase(TestCase):
 
 
 class TcpTests(TcpTestCase):
-    """Over TCP alone."""
+    """WebSockets over plain TCP."""
 
     async def test_answers(self) -> None:
-        """Calls are answered, large answers in frames that any client takes."""
+        """Calls get responses, and large ones are split into frames of limited size."""
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
         browser = await self.browse()
@@ -191,7 +191,7 @@ class TcpTests(TcpTestCase):
         self.assertEqual(browser.frame_bytes_max, WEBSOCKET_FRAME_BYTES_MAX)
 
     async def test_closes(self) -> None:
-        """A client learns why it is sent away, and may leave itself."""
+        """The server closes with the right code, and a client can close cleanly."""
         large, binary, leaving = [await self.browse() for _ in range(3)]
 
         large.sendMessage(b" " * (WEBSOCKET_FRAME_BYTES_MAX + 1))
@@ -204,8 +204,7 @@ class TcpTests(TcpTestCase):
         await self.until(lambda: self.sockets.count == 0)
 
     async def test_headers_of_any_bytes(self) -> None:
-        """A header need not be UTF-8: it is read as the API reads it, and a request is
-        let in or refused for what it says."""
+        """Headers that are not UTF-8 are decoded as Latin-1 and checked as usual."""
         host = b"127.0.0.1:%d" % self.number
         good = {b"Host": host, b"Upgrade": b"websocket", b"Connection": b"Upgrade"}
         good[b"Sec-WebSocket-Key"] = b"dGhlIHNhbXBsZSBub25jZQ=="
@@ -219,7 +218,7 @@ class TcpTests(TcpTestCase):
             self.assertEqual(answer.split()[1], status, name)
 
     async def opening(self, headers: dict[bytes, bytes]) -> bytes:
-        """Ask for a WebSocket with these headers; return the answer's first line."""
+        """Send an upgrade request with these headers; return the status line."""
         raw: Any = await self.endpoint().connect(Factory.forProtocol(FirstLine))
         sent = b"".join(b"%s: %s\r\n" % each for each in headers.items())
         raw.transport.write(b"GET /ws HTTP/1.1\r\n" + sent + b"\r\n")
@@ -229,7 +228,7 @@ class TcpTests(TcpTestCase):
         return line
 
     async def test_stop(self) -> None:
-        """At the end what is in hand is answered, then everybody is told."""
+        """Shutdown finishes the request in flight, then closes with 1001."""
         browser = await self.browse()
         browser.ask(1, "get_cart")
         await self.until(lambda: bool(self.calls.waiting))
@@ -244,7 +243,7 @@ class TcpTests(TcpTestCase):
         self.assertEqual(self.sockets.count, 0)
 
     async def test_slow_reader(self) -> None:
-        """One that stops reading costs the others nothing, and has it all later."""
+        """A client that stops reading slows no others, and catches up later."""
         catalogue = Catalogue(cast("Any", None))
         feed = CatalogueFeed(catalogue, reactor)
         self.addCleanup(feed.stop)
@@ -281,7 +280,7 @@ class TcpTests(TcpTestCase):
 
 
 class TlsTests(TcpTestCase):
-    """Over TLS."""
+    """WebSockets over TLS."""
 
     scheme = "s"
     headers: ClassVar[dict[str, str]] = {
@@ -300,7 +299,9 @@ class TlsTests(TcpTestCase):
         return SSL4ClientEndpoint(reactor, "127.0.0.1", self.number, contexts)
 
     async def test_answers(self) -> None:
-        """The origin, the cookie and large answers are those of a secure page."""
+        """The HTTPS origin and the ``__Host-`` cookie apply, and large responses
+        arrive.
+        """
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
         self.calls.answers["whoami"] = lambda request: {"user": request.session}
@@ -326,7 +327,7 @@ def change(catalogue: Catalogue, revision: int) -> None:
 
 
 def make_certificate(folder: Path) -> tuple[str, str]:
-    """Make a key and a certificate that it has signed itself; return their paths."""
+    """Create a key and a self-signed certificate, and return their paths."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "127.0.0.1")])
     began = datetime.now(UTC) - timedelta(days=1)
