@@ -1,7 +1,7 @@
-"""A small cluster of Twisted services in a simulated world, for its history's digest.
+"""A small cluster of echo services, to test that the simulator is deterministic.
 
-Run as a program it prints the digest of the seed that it is given, and refuses every
-use of a global reactor.
+Run as a program, it prints the history digest for the given seed. Any use of the global
+reactor fails.
 """
 
 from __future__ import annotations
@@ -115,11 +115,11 @@ def digest(seed: int) -> str:
 
 
 class Forbidden:
-    """Stands where a global reactor would."""
+    """A stand-in for the global reactor that fails on any use."""
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("__"):
-            raise AttributeError(name)  # Importing it is no use of it.
+            raise AttributeError(name)  # Importing the reactor does not count as a use.
         raise AssertionError(f"the simulation used the global reactor's {name}")
 
 

@@ -1,6 +1,6 @@
 """Prints the digest of a run in which a healed balancer closes several connections.
 
-The order in which it closes them once came from a set, and differed between processes.
+The digest would differ between processes if the order of closing came from a set.
 """
 
 from __future__ import annotations

@@ -8,11 +8,11 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-"""What ``tests`` is found in; it need not be installed."""
+"""The folder that contains ``tests``, which need not be installed."""
 
 
 def said(module: str, *arguments: object, hash_seed: int) -> str:
-    """What ``python -m MODULE ARGUMENTS`` prints, under a ``PYTHONHASHSEED``."""
+    """Run ``python -m MODULE ARGUMENTS`` with a hash seed, and return its output."""
     command = [
         sys.executable,
         "-c",

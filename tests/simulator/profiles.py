@@ -74,7 +74,7 @@ class ScriptedRun(Run):
         self.wait("all have logged in", lambda: all(c.session for c in callers))
 
     def open_idle_shop(self) -> None:
-        """Log all in and stop them; empty the first cart, and stock ten of item A."""
+        """Log in, stop the customers, empty the first cart, and stock ten of item A."""
         self.open_shop()
         self.crowd.stop()
         self.wait("customers have stopped", lambda: self.crowd.at_work() is None)

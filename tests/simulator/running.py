@@ -1,4 +1,4 @@
-"""Whole runs of the simulator, as tests want them."""
+"""Assertions over complete simulator runs."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ SEEDS_MAX = 20
 
 
 def assert_clean(seed: int, minutes: float = MINUTES, **options: Any) -> Outcome:
-    """Run a seed, with some of its options as given; nothing may be found."""
-    if options:  # A run that is about something keeps its members, unless it says.
+    """Run a seed with some options overridden, and assert that no check fails."""
+    if options:  # A targeted run has no membership changes unless it asks for them.
         options.setdefault("changes", False)
     outcome = Run(seed, replace(draw(seed), **options)).run(minutes)
     assert outcome.status == 0, f"seed {seed} with {options}: {outcome.told}"

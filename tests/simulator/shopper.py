@@ -1,4 +1,4 @@
-"""A shopper for scripts: goes on until each thing is certainly done."""
+"""A scripted customer who retries each call until its outcome is known."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ TRY_AGAIN = frozenset({"unavailable", "timeout", "internal", "overloaded"})
 
 
 class Shopper:
-    """One user, who does each thing under a key of its own."""
+    """One customer, who uses a new idempotency key for each call."""
 
     def __init__(self, name: str, client: GroupClient, seams: Seams) -> None:
         self.name = name
@@ -34,7 +34,7 @@ class Shopper:
         self.session = answer["session"]
 
     async def surely(self, call: str, args: dict[str, Any]) -> Any:
-        """Call under one key until the outcome is known; raise what refuses it."""
+        """Retry a call under one key until it succeeds or fails permanently."""
         self._keys += 1
         key = f"{self.name} {self._keys}"
         session = self.session if call not in ("create_account", "login") else None

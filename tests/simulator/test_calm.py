@@ -1,4 +1,4 @@
-"""R11, L2: offices change hands for a reason, and seldom."""
+"""Leadership changes rarely, and only for a reason (R11, L2)."""
 
 from __future__ import annotations
 
@@ -15,14 +15,15 @@ from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 
 WATCHED_SECONDS: Final = 30
-"""For so long partial cuts stay, and somebody looks."""
+"""How long each partial partition lasts and is observed."""
 
 TERMS_MAX: Final = 2
-"""Meanwhile: the leader may be on the wrong side of them at first."""
+"""Elections allowed in that time, as the leader may start on the wrong side."""
 
 GAP_SECONDS_MAX: Final = 5.0
-"""Between two answers, while a majority hears each other: an election, and a call that
-waits for an answer that does not come."""
+"""The longest time between two replies while a majority is connected. It allows for an
+election, and for one call that gets no reply.
+"""
 
 
 def configuration(replicas: int) -> str:
@@ -38,7 +39,7 @@ def configuration(replicas: int) -> str:
 
 
 class Office:
-    """One inventory, asked for something twice a second."""
+    """An inventory group that gets a read twice a second."""
 
     def __init__(self, replicas: int) -> None:
         self.cluster = SimulatedCluster(11, configuration(replicas))
@@ -53,11 +54,11 @@ class Office:
         self.cluster.run_for(15)
 
     def _ask(self) -> None:
-        # Not waited for: one that hangs must not keep the next from being asked.
+        # Do not wait for the read, so that a hung one does not delay the next.
         Deferred.fromCoroutine(self._read()).addErrback(lambda f: f.trap(Refused))
 
     async def _read(self) -> None:
-        """Linearizable, so that a majority has to take part."""
+        """Make a linearizable read, which needs a majority."""
         await self._client.call("get_inventory", resend=True)
         self.answered_at.append(self.cluster.world.clock.seconds())
 
@@ -66,7 +67,7 @@ class Office:
         return max(replica.term for replica in self.cluster.replicas.values())
 
     def watch(self) -> tuple[int, float]:
-        """How much the term grows meanwhile, and the longest time without an answer."""
+        """Run for a while. Return the number of new terms and the longest reply gap."""
         clock, term = self.cluster.world.clock, self.term
         start = clock.seconds()
         self.cluster.run_for(WATCHED_SECONDS)
@@ -80,7 +81,7 @@ class Office:
 
 
 def cuts(names: list[str]) -> Iterator[tuple[str, list[tuple[str, str]]]]:
-    """Ways, by which nothing passes, that leave a majority who all hear each other."""
+    """Yield partial partitions that leave a fully connected majority."""
     for one, other in permutations(names, 2):
         yield f"{one} is not heard by {other}", [(one, other)]
     for one, other in combinations(names, 2):
@@ -92,10 +93,10 @@ def cuts(names: list[str]) -> Iterator[tuple[str, list[tuple[str, str]]]]:
 
 
 class CalmTests(SynchronousTestCase):
-    """How often a term ends, and how long nobody serves."""
+    """The number of elections, and the length of outages."""
 
     def test_without_faults(self) -> None:
-        """Once the preferred replica leads, no term ever ends."""
+        """Without faults, the preferred leader keeps its term."""
         office = Office(5)
 
         terms, gap = office.watch()
@@ -105,12 +106,12 @@ class CalmTests(SynchronousTestCase):
         self.assertEqual(office.cluster.leader("it"), "it0")
 
     def test_partial_cuts_of_three(self) -> None:
-        """Whoever does not hear whom: no endless elections, and the shop serves."""
+        """No partial partition of three causes endless elections or a long outage."""
         office = Office(3)
         self.assert_calm(office, cuts(office.names))
 
     def test_partial_cuts_of_five(self) -> None:
-        """Likewise, with the leader on one side of some cuts, and far from others."""
+        """A sample of the partial partitions of five does not either."""
         office = Office(5)
         self.assert_calm(office, islice(cuts(office.names), None, None, 5))
 
@@ -128,7 +129,7 @@ class CalmTests(SynchronousTestCase):
             office.heal()
 
     def test_hand_overs_back_off(self) -> None:
-        """A preferred replica that comes and goes leads less and less often."""
+        """A preferred replica that keeps disconnecting gets leadership less often."""
         office = Office(3)
         network = office.cluster.world.network
         took: list[int] = []
@@ -142,6 +143,6 @@ class CalmTests(SynchronousTestCase):
                 office.cluster.run_for(4)
             took.append(office.term - before)
 
-        # Each time that it leads costs two terms: to win the office, and to lose it.
+        # Each time it leads costs two terms: one to take over, and one to be replaced.
         self.assertLessEqual(took[-1], 2 * 2, took)
         self.assertLess(took[-1], took[0], took)

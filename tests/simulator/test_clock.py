@@ -30,7 +30,7 @@ class SimulatedClockTests(SynchronousTestCase):
         self.assertEqual(self.clock.seconds(), 2.5)
 
     def test_looping_call(self) -> None:
-        """A repeated call sees every one of its times."""
+        """A looping call fires at every interval."""
         loop = LoopingCall(self.note, "tick")
         loop.clock = self.clock
         loop.start(0.5)
@@ -42,7 +42,7 @@ class SimulatedClockTests(SynchronousTestCase):
         loop.stop()
 
     def test_endless_instant(self) -> None:
-        """Calls that are due again at once, without end, are an error and no hang."""
+        """Endless calls with zero delay raise an error instead of hanging."""
 
         def again() -> None:
             self.clock.callLater(0, again)
@@ -61,7 +61,7 @@ class SimulatedClockTests(SynchronousTestCase):
         self.assertEqual(self.ran, [])
 
     def test_moved(self) -> None:
-        """A call that is moved, back and forth, runs once at its last time."""
+        """A call that is rescheduled several times runs once, at its final time."""
         call = self.clock.callLater(5, self.note, "moved")
         call.delay(5)
         self.clock.run_until(7)
@@ -81,7 +81,7 @@ class SimulatedClockTests(SynchronousTestCase):
         self.assertEqual(self.ran, [(1, "moved")])
 
     def test_run_while(self) -> None:
-        """Running stops with the event that ends the condition, or with the time."""
+        """``run_while`` stops when its condition is false, or at the time limit."""
         loop = LoopingCall(self.note, "tick")
         loop.clock = self.clock
         loop.start(1)
@@ -94,13 +94,13 @@ class SimulatedClockTests(SynchronousTestCase):
         self.assertEqual(self.clock.seconds(), 13.5)
 
     def test_error_goes_through(self) -> None:
-        """What a call raises ends the run: it is a bug that nobody may miss."""
+        """An exception in a call ends the run, so that no bug goes unnoticed."""
         self.clock.callLater(1, [].pop)
 
         self.assertRaises(IndexError, self.clock.run_until, 2)
 
     def test_host_drift(self) -> None:
-        """A clock that is too fast calls early by the true time, never by its own."""
+        """A fast clock fires early in true time, but never early by its own time."""
         host = HostClock(self.clock, Process(), rate=1.01)
         called: list[tuple[float, float]] = []
         for delay in (1.01, 101.0):

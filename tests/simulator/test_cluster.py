@@ -1,4 +1,4 @@
-"""Real replicas, all of them, in a simulated world."""
+"""A whole cluster of real replicas in a simulated world."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertLess(self.formed, 0.5)
 
     def test_leaders_crash(self) -> None:
-        """The next in the order take over at once, and what was acknowledged stays."""
+        """The next preferred replicas take over at once, and no order is lost."""
         self.sign_up()
         order = self.order()
 
@@ -60,7 +60,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(found, order)
 
     def test_killed_while_it_stops(self) -> None:
-        """Who stops for its disk is looked at, unless it is killed in the act."""
+        """A disk failure is reported to the checkers, unless the replica was killed."""
         stopped: list[str] = []
         self.cluster.stopped = lambda replica: stopped.append(replica.name)
         trouble = Failure(OperationalError("disk I/O error"))
@@ -74,7 +74,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(stopped, ["s1r2"])
 
     def test_preferred_return(self) -> None:
-        """The preferred lead again a few seconds after their return, and go on."""
+        """Preferred replicas lead again a few seconds after they return."""
         self.cluster.kill("lb0", "s1r0", "it0")
         self.cluster.run_until_serving()
 
@@ -100,7 +100,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(listed, orders[::-1])
 
     def test_wall_clock_that_jumps(self) -> None:
-        """A wall clock that jumps by a year ends no session and forgets no key."""
+        """A clock jump of a year expires no session and no idempotency key."""
         self.sign_up()
         args = {"item": "A", "quantity": 2}
         self.cluster.do(self.shopper.surely("add_to_cart", args))
@@ -119,7 +119,7 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual(check_out(), order)
 
     def test_minority(self) -> None:
-        """A leader that is cut off serves neither writes nor reads; a majority does."""
+        """A leader in a minority serves nothing, and the majority elects another."""
         self.sign_up()
         network = self.cluster.world.network
         direct = self.cluster.client("s1")

@@ -19,7 +19,7 @@ PATH = Path("db/s1r0.db")
 
 
 def inserting(number: int, *, sync: bool = True) -> Any:
-    """A job like the storage's: one transaction, synced or not."""
+    """Return a job that inserts a number in one transaction, synced or not."""
 
     def job(connection: Any) -> int:
         cursor = connection.cursor()
@@ -39,7 +39,7 @@ def numbers(connection: Any) -> list[int]:
 
 
 class DiskTests(SynchronousTestCase):
-    """Jobs, and what a crash leaves of them."""
+    """Disk jobs, and what survives a crash."""
 
     def setUp(self) -> None:
         self.world = World(3)
@@ -53,7 +53,7 @@ class DiskTests(SynchronousTestCase):
         self.world.clock.run_for(10)
 
     def stored(self) -> list[int]:
-        """What the file holds, for a process that opens it now."""
+        """Return the numbers that a process would find in the file now."""
         reading = self.open(read_only=True).run(numbers)
         self.run_all()
         found: list[int] = self.successResultOf(reading)
@@ -73,7 +73,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(self.stored(), [1, 2])
 
     def test_failure(self) -> None:
-        """A job that raises is rolled back, and fails its Deferred alone."""
+        """A job that raises is rolled back, and later jobs are unaffected."""
 
         def failing(connection: Any) -> None:
             connection.execute("BEGIN")
@@ -88,7 +88,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(self.successResultOf(after), 1)
 
     def test_crash_is_silent(self) -> None:
-        """A crash ends jobs unheard; what they had not committed is not there."""
+        """After a crash, pending jobs never complete and their data is not stored."""
         done = self.worker.run(inserting(1))
         self.run_all()
         waiting = [self.worker.run(inserting(number)) for number in (2, 3)]
@@ -102,7 +102,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(self.stored(), [1])
 
     def test_power_cut(self) -> None:
-        """A power cut spares what was synced, and takes what was not, or does not."""
+        """A power cut keeps synced data, and may or may not lose the rest."""
         found = set()
         for seed in range(20):
             self.world = World(seed)
@@ -123,7 +123,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(found, {(1, 2, 3), (1, 2, 3, 4)})
 
     def test_torn_write(self) -> None:
-        """A power cut may take the end alone of what was not synced, in its order."""
+        """A torn write loses any suffix of the unsynced transactions."""
         found = set()
         for seed in range(20):
             self.world = World(seed)
@@ -141,7 +141,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(found, {(1,), (1, 2), (1, 2, 3), (1, 2, 3, 4)})
 
     def test_power_cut_in_a_sync(self) -> None:
-        """What a sync was to make safe is lost with it; others have read it before."""
+        """A power cut during a sync loses data that readers have already seen."""
         self.worker.run(inserting(1))
         self.run_all()
         self.host.disk.tearing = True
@@ -167,7 +167,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(self.stored(), [1])
 
     def test_crash_keeps_damage(self) -> None:
-        """A file that SQLite can no longer read is as it was after the next crash."""
+        """A crash does not change a file that is already corrupt."""
         self.worker.run(inserting(1))
         self.run_all()
         disk = self.host.disk
@@ -184,8 +184,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(disk.copy(), {PATH: damaged})
 
     def test_checks_are_heard(self) -> None:
-        """What a check finds within a job goes past the job's caller, who would take
-        it for an error of the disk."""
+        """A failed check inside a job ends the run, not just that job."""
 
         def find(sql: str) -> None:
             raise Incorrect("S1 a check", "that found something")
@@ -196,7 +195,7 @@ class DiskTests(SynchronousTestCase):
         self.assertRaises(Incorrect, self.run_all)
 
     def test_interrupt(self) -> None:
-        """An interrupt fails the job in hand, and no other."""
+        """An interrupt fails only the running job."""
         in_hand = self.worker.run(inserting(1))
         waiting = self.worker.run(inserting(2))
 
@@ -220,14 +219,14 @@ class DiskTests(SynchronousTestCase):
         self.assertIsNone(self.successResultOf(closed))
 
     def test_close_after_a_crash(self) -> None:
-        """What is left of a dead process waits for nothing."""
+        """Closing a crashed process's worker completes at once."""
         worker = self.open()
         self.host.crash()
 
         self.successResultOf(worker.close())
 
     def test_error_at_a_statement(self) -> None:
-        """A fault can be put at any statement: here the disk is full at COMMIT."""
+        """A hook can fail any statement, for example a COMMIT on a full disk."""
 
         def full(sql: str) -> None:
             if sql == "COMMIT":
@@ -244,7 +243,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(self.stored(), [1])
 
     def test_stall(self) -> None:
-        """While a disk stalls no sync ends; reads, and what is not synced, go on."""
+        """A stall blocks syncs, but not reads or unsynced writes."""
         self.worker.run(inserting(1))
         self.run_all()
         self.host.disk.stall(5)
@@ -264,7 +263,7 @@ class DiskTests(SynchronousTestCase):
         self.successResultOf(after)
 
     def test_stall_that_is_mended(self) -> None:
-        """The end of a stall is that of the syncs that it has held up, too."""
+        """Ending a stall early releases the syncs that it was blocking."""
         self.worker.run(inserting(1))
         self.run_all()
         self.host.disk.stall(5)
@@ -277,8 +276,9 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(self.successResultOf(held), 2)
 
     def test_hooks_side_by_side(self) -> None:
-        """A disk that is full stays so when what else was put at it has struck, or is
-        taken off; and it is told what it has failed."""
+        """Hooks are independent: a disk stays full when other hooks fire or are
+        removed.
+        """
 
         def full(sql: str) -> None:
             if sql.startswith("INSERT"):
@@ -308,8 +308,7 @@ class DiskTests(SynchronousTestCase):
         self.assertEqual(disk.after, {})
 
     def test_killed_after_a_commit(self) -> None:
-        """What a process has committed stays, though it never hears of that: nor do
-        its other jobs run."""
+        """A process killed just after a commit keeps it, and runs no more jobs."""
 
         def after(sql: str) -> None:
             if sql == "COMMIT":

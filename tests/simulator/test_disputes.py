@@ -1,4 +1,4 @@
-"""Real replicas whose tables differ, and what a majority of them makes of it (S4)."""
+"""How a group handles replicas whose tables differ (S4)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ GROUP_OF_TWO = SMALL.replace(" 10.0.2.3:7105", "")
 
 
 class DisputeCase(SynchronousTestCase):
-    """A cluster whose inventory's files are altered so that no digest shows it."""
+    """Sets up an inventory whose files can be altered without a checksum failing."""
 
     configuration = SMALL
 
@@ -42,7 +42,7 @@ class DisputeCase(SynchronousTestCase):
         )
 
     def said(self, part: str) -> list[str]:
-        """The replicas that have logged a line with this, one for each line."""
+        """Return the name of the replica for each log line that contains ``part``."""
         return sorted(
             line.split()[1] for line in self.cluster.logs.lines if part in line
         )
@@ -70,7 +70,7 @@ class DisputeTests(DisputeCase):
     """A group of three."""
 
     def test_three_tables(self) -> None:
-        """Where all three differ the group stops, and each says why, once."""
+        """If all three differ, the group stops, and each logs the reason once."""
         self.alter("it1")
         self.alter("it2")
         self.cluster.start(*self.names)
@@ -90,7 +90,7 @@ class DisputeTests(DisputeCase):
         self.assertEqual(self.said("begins anew"), [])
 
     def test_new_leader(self) -> None:
-        """Another leader finds the same, and nobody says it twice."""
+        """A new leader finds the same dispute, and it is not logged again."""
         self.alter("it1")
         self.alter("it2")
         self.cluster.start(*self.names)
@@ -103,8 +103,7 @@ class DisputeTests(DisputeCase):
         self.assertEqual(len(self.said("the group has stopped")), 3)
 
     def test_one_is_away(self) -> None:
-        """Two that differ stop; the third's return decides, and who is wrong begins
-        anew."""
+        """Two that differ stop until the third returns. The wrong one is rebuilt."""
         self.alter("it0")
         self.cluster.start("it0", "it1")
         self.run_until_stopped("it0", "it1")
@@ -122,7 +121,7 @@ class DisputeTests(DisputeCase):
         self.assertEqual([self.stopped(name) for name in self.names], [None] * 3)
 
     def test_minority_is_no_dispute(self) -> None:
-        """Where two agree they go on serving without the third, and nothing stops."""
+        """If two agree, the group keeps serving and rebuilds the third."""
         self.alter("it0")
         self.cluster.start(*self.names)
         self.cluster.run_until(lambda: bool(self.said("begins anew")), seconds_max=5)
@@ -132,7 +131,7 @@ class DisputeTests(DisputeCase):
         self.assertEqual(self.said("the group has stopped"), [])
 
     def test_copied_tables_decide_nothing(self) -> None:
-        """Who needs a snapshot gets none from a leader whose tables are disputed."""
+        """A leader whose tables are disputed sends no snapshot."""
         self.alter("it0")
         self.cluster.world.hosts["it2"].disk.wipe()
         for name in ("it0", "it1"):
@@ -148,7 +147,7 @@ class DisputeTests(DisputeCase):
         self.assertEqual(self.said("begins anew"), [])
 
     def compact(self, name: str) -> None:
-        """Drop what is applied from a log."""
+        """Remove the applied entries from a replica's log."""
         cursor = self.cluster.cursor(name)
         state = journal.state(cursor)
         journal.compact(cursor, state.applied_index)
@@ -160,7 +159,7 @@ class TwoTests(DisputeCase):
     configuration = GROUP_OF_TWO
 
     def test_two_tables(self) -> None:
-        """Two that differ stop for good, with a restart too."""
+        """Two replicas that differ stay stopped, even after a restart."""
         self.alter("it1")
         self.cluster.start(*self.names)
         self.run_until_stopped(*self.names)

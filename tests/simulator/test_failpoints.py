@@ -1,4 +1,4 @@
-"""Every named failpoint: a replica dies there, comes back, and nothing is broken."""
+"""A replica crashes at each named failpoint and restarts, and no check fails."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 REACHED_SECONDS_MAX: Final = 30.0
-"""In which a point must be reached, while what leads to it is done again and again."""
+"""The time allowed to reach a failpoint, while its trigger is repeated."""
 
 ELECTIONS: Final = (
     "writing a term or vote",
@@ -51,7 +51,7 @@ NEW_FILES: Final = (
 
 
 class Tour(Run):
-    """A run whose only faults are crashes at one point after the other."""
+    """A run whose only faults are crashes at each failpoint in turn."""
 
     def __init__(self, points: tuple[Failpoint, ...]) -> None:
         options = replace(
@@ -106,7 +106,7 @@ class Tour(Run):
             self.failpoints.disarm()
 
     def restart(self) -> None:
-        """Heal all, and let all go on for a while."""
+        """Heal the network, restart dead replicas, and run briefly."""
         cluster = self.cluster
         cluster.world.network.heal()
         cluster.run_for(0.01)
@@ -114,7 +114,7 @@ class Tour(Run):
         cluster.start(*dead) if dead else None
         cluster.run_for(0.1)
 
-    # --- What leads there ------------------------------------------------------------
+    # --- Triggers for failpoints -----------------------------------------------------
 
     def crash_leader(self) -> None:
         leader = self.cluster.leader("s1")
@@ -122,7 +122,7 @@ class Tour(Run):
             self.cluster.kill(leader)
 
     def follower(self) -> str | None:
-        """One of a group whose members all run, and count."""
+        """Return a follower of the shard if all its members are running, else None."""
         leader = self.cluster.leader("s1")
         names = [name for name in ("s1r0", "s1r1", "s1r2") if name != leader]
         running = all(name in self.cluster.replicas for name in names)
@@ -142,7 +142,7 @@ class Tour(Run):
             self.cluster.start(follower)
 
     def sign_up(self) -> None:
-        """The names that customers fight for are given away by and by."""
+        """Register a new username, since the customers soon use up their own."""
         prober = self.crowd.prober
         key = prober.key()
         args = {"username": f"new{key}", "password": "a password"}
@@ -155,7 +155,7 @@ class Tour(Run):
             self.cluster.replicas[leader].transfer(follower)
 
     def cut_leaders_off(self) -> None:
-        """From their followers alone: what they are asked is in no other log."""
+        """Partition each leader from its followers, to make logs conflict."""
         for group in self.cluster.topology.groups:
             leader = self.cluster.leader(group.name)
             if leader is not None:
@@ -166,10 +166,11 @@ class Tour(Run):
 
 
 class FailpointTests(SynchronousTestCase):
-    """Each is reached in any build of the product, or the list is wrong."""
+    """Every listed failpoint can be reached."""
 
     def tour(self, *points: Any) -> None:
-        # Or a checkout empties its cart before any table has held its lines.
+        # Flush every tick, or a checkout would empty its cart before its lines are
+        # stored.
         self.patch(flush_schedule, "UNFLUSHED_TICKS_MAX", 1)
         tour = Tour(points)
         outcome = tour.run(0)
@@ -180,16 +181,15 @@ class FailpointTests(SynchronousTestCase):
             self.assertEqual(outcome.tally.reached[f"died {point.name}"], 1)
 
     def test_before(self) -> None:
-        """A replica dies just before each."""
+        """A replica crashes just before each operation."""
         self.tour(*(point for point in FAILPOINTS if point.when == "before"))
 
     def test_after(self) -> None:
-        """A replica dies just after each."""
+        """A replica crashes just after each operation."""
         self.tour(*(point for point in FAILPOINTS if point.when == "after"))
 
     def test_other_faults(self) -> None:
-        """A point stays armed when disks are mended, and a disk full when the point is
-        given up."""
+        """Failpoints and disk faults are added and removed independently."""
         cluster = SimulatedCluster(seed=1)
         victims = Victims(cluster, cluster.world.random("faults"), None)
         failpoints = Failpoints(victims, Tally(), cluster.kill)
@@ -211,7 +211,7 @@ class FailpointTests(SynchronousTestCase):
         self.assertEqual(hooks(), 0)
 
     def test_names(self) -> None:
-        """No two are alike, and there are more than a few."""
+        """Failpoint names are unique, and there are at least 30."""
         names = {point.name for point in FAILPOINTS}
 
         self.assertEqual(len(names), len(FAILPOINTS))

@@ -1,4 +1,4 @@
-"""Real replicas that hang, or are cut off, and come back: in simulated time."""
+"""Replicas that are paused or isolated and then return, in simulated time."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 from tests.simulator.running import assert_reached
 
 FAILOVER_SECONDS_MAX = 0.6 + 2 * 0.1 + 0.1 + 0.3
-"""The election timeout, two ranks, the jitter; votes, and an entry of the new term."""
+"""The election timeout, the delay of two ranks, jitter, and the election itself."""
 
 BACK_IN_OFFICE_SECONDS_MAX = 20.0
-"""Caught up, steady for a while, and a pause after an earlier hand-over."""
+"""Time to catch up, stay healthy for a while, and wait out the transfer backoff."""
 
 
 class FaultTests(SynchronousTestCase):
-    """One fault after another in a cluster that serves."""
+    """Single faults in a running cluster."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=7)
@@ -67,8 +67,7 @@ class FaultTests(SynchronousTestCase):
             self.assertEqual(other, first)
 
     def test_paused_leader(self) -> None:
-        """A leader that hangs is replaced in time, clients go around it, and after it
-        has gone on it follows, catches up, and leads again."""
+        """A paused leader is replaced in time, and leads again once resumed."""
         old = self.cluster.replicas["it0"]
         self.inject("pause", "it0")
         self.cluster.run_until(
@@ -88,7 +87,7 @@ class FaultTests(SynchronousTestCase):
         self.assert_equal_tables("it")
 
     def test_paused_follower(self) -> None:
-        """A follower that hangs and goes on changes no term."""
+        """Pausing and resuming a follower causes no election."""
         terms = self.terms()
         self.inject("pause", "it1")
         self.cluster.do(self.put("X"))
@@ -100,7 +99,7 @@ class FaultTests(SynchronousTestCase):
         self.assert_equal_tables("it")
 
     def test_nothing_leaves_a_paused_replica(self) -> None:
-        """What is asked of a replica that hangs is answered once it goes on."""
+        """A request to a paused replica is answered only after it resumes."""
         self.inject("pause", "lb1")
         asked = self.client.call_member("lb1", "heartbeat", timeout=5)
         answers: list[Any] = []
@@ -114,8 +113,7 @@ class FaultTests(SynchronousTestCase):
         self.assertIn(b'"replica":"lb1"', bytes(answers[0]))
 
     def test_isolated_leader(self) -> None:
-        """A leader that is cut off is replaced, lays its office down, serves nothing,
-        and leads again when it is healed."""
+        """An isolated leader is replaced, and leads again once healed."""
         old = self.cluster.replicas["it0"]
         self.inject("isolate", "it0")
         self.assertEqual(old.status().state, "unreachable")
@@ -136,8 +134,7 @@ class FaultTests(SynchronousTestCase):
         self.assert_equal_tables("it")
 
     def test_isolated_for_a_moment(self) -> None:
-        """What a leader loses while it is cut off too shortly to be replaced is asked
-        again once it is healed, not when the call's time is up."""
+        """A request that a brief isolation drops is retried as soon as that ends."""
         terms = self.terms()
         self.inject("isolate", "it0")
         put = Deferred.fromCoroutine(self.put("X"))
@@ -154,7 +151,7 @@ class FaultTests(SynchronousTestCase):
         return self.cluster.client(group, name=f"client of {group}")
 
     def test_isolated_follower(self) -> None:
-        """A follower that is cut off for long disturbs nobody when it is healed."""
+        """A follower causes no election when it returns from a long isolation."""
         terms = self.terms()
         self.inject("isolate", "s1r2")
         self.cluster.run_for(30)
@@ -164,7 +161,7 @@ class FaultTests(SynchronousTestCase):
         self.assertEqual(self.terms(), terms)
 
     def test_whole_group_isolated(self) -> None:
-        """A group of which every replica was cut off elects again when healed."""
+        """A group whose replicas were all isolated elects a leader once healed."""
         for name in ("it0", "it1", "it2"):
             self.inject("isolate", name)
         self.cluster.run_for(10)
@@ -176,7 +173,7 @@ class FaultTests(SynchronousTestCase):
         self.cluster.do(self.put("X"))
 
     def test_isolated_balancer_catches_up(self) -> None:
-        """A balancer's copy of the catalogue misses nothing that changed meanwhile."""
+        """A balancer's cached catalogue catches up after an isolation."""
         self.inject("isolate", "lb0")
         self.cluster.do(self.put("X"))
         self.cluster.run_for(1)
@@ -190,14 +187,14 @@ class FaultTests(SynchronousTestCase):
         self.assertIn(b'"X"', bytes(answer))
 
     def test_transfer(self) -> None:
-        """A leader hands over as it is told to, and takes its office back later."""
+        """A leader transfers leadership on request, and takes it back later."""
         self.cluster.replicas["s1r0"].transfer("s1r2")
 
         self.run_until_leads("s1r2", seconds_max=0.5)
         self.run_until_leads("s1r0", seconds_max=BACK_IN_OFFICE_SECONDS_MAX)
 
     def test_transfer_that_cannot_begin(self) -> None:
-        """A follower has no office; a member that is not there takes none."""
+        """A transfer fails on a follower, and to a disconnected member."""
         with self.assertRaisesRegex(Refused, "s1r0 .* leads"):
             self.cluster.replicas["s1r1"].transfer("s1r2")
         self.cluster.kill("s1r2")
@@ -206,7 +203,7 @@ class FaultTests(SynchronousTestCase):
             self.cluster.replicas["s1r0"].transfer("s1r2")
 
     def test_faults_end_by_themselves(self) -> None:
-        """A pause and an isolation that nobody ends are over after a time."""
+        """A pause and an isolation expire by themselves."""
         seconds_max = 20.0
         self.patch(fault_gate, "FAULT_SECONDS_MAX", seconds_max)
         self.inject("pause", "s1r1")
@@ -222,7 +219,7 @@ class FaultTests(SynchronousTestCase):
         self.run_until_leads("s1r0")
 
     def test_crash_of_a_paused_replica(self) -> None:
-        """A replica that hangs can be killed, and its next incarnation takes part."""
+        """A paused replica can be killed and restarted."""
         replica = self.cluster.replicas.pop("it0")
         replica.gate.inject("pause")
         self.cluster.run_for(1)
@@ -236,7 +233,7 @@ class FaultTests(SynchronousTestCase):
         self.run_until_leads("it0", seconds_max=BACK_IN_OFFICE_SECONDS_MAX)
 
     def test_stop_of_a_paused_replica(self) -> None:
-        """An orderly stop lets a replica that hangs go on first."""
+        """A graceful stop works on a paused replica."""
         replica = self.cluster.replicas.pop("it0")
         replica.gate.inject("pause")
         self.cluster.run_for(1)
@@ -249,10 +246,10 @@ class FaultTests(SynchronousTestCase):
 
 
 class PesteredTests(SynchronousTestCase):
-    """Shopping while replicas hang, are cut off and change office."""
+    """Shopping while replicas are paused, isolated and transfer leadership."""
 
     def test_seeds(self) -> None:
-        """Whatever is done to the replicas, the shop's promises hold."""
+        """The shop's guarantees hold under these faults."""
         faults = ("product pause", "isolate", "transfer")
         assert_reached(*faults, seeds_min=2, faults=faults, pause_seconds=0.3)
 

@@ -1,4 +1,4 @@
-"""Groups of real replicas that lose files, and each other, while they form."""
+"""Groups of real replicas that lose files and connections during bootstrap."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ STEPS: Final = 60
 FORMING_SECONDS_MAX: Final = 10.0
 
 FILES_LOST_MAX: Final = 1
-"""With more of three lost a group may not come together, whose founders they were."""
+"""A group of three that loses more files may never reach a majority."""
 
 
 class Birth:
-    """The first seconds of one group of three."""
+    """The first seconds of a group of three, with random faults."""
 
     def __init__(self, seed: int) -> None:
         self._random = random = Random(f"{seed} birth")
@@ -34,7 +34,7 @@ class Birth:
         self._cluster.start(*self._names)
 
     def step(self) -> None:
-        """Do one kind of harm, or none, for a while."""
+        """Inject one random fault, or none, and run briefly."""
         what = self._random.choice(("cut", "heal", "end", "nothing", "nothing"))
         network = self._cluster.world.network
         name = self._random.choice(self._names)
@@ -45,7 +45,8 @@ class Birth:
             network.heal()
         elif what == "end":
             self._cluster.kill(name)
-            # Once others know its file, only the log may put another in its place.
+            # After bootstrap, only a log entry can replace a file, which is not tested
+            # here.
             if not any(map(self._founders, others)) and self._random.random() < 0.5:
                 self._lose(name)
             self._cluster.start(name)
@@ -57,23 +58,23 @@ class Birth:
             self._cluster.world.hosts[name].disk.wipe()
 
     def _founders(self, name: str) -> dict[str, str]:
-        """Those that are on a replica's disk."""
+        """Return the founders that are stored on a replica's disk."""
         if not self._cluster.world.hosts[name].disk.files:
             return {}
         try:
             return owner.founders(owner.read(self._cluster.plain_cursor(name)))
         except sqlite3.OperationalError:
-            return {}  # Its file is not begun.
+            return {}  # Its file is not initialised yet.
 
     def foundings(self) -> int:
-        """How many groups have been founded, as their members' disks have it."""
+        """Return the number of distinct sets of founders on the members' disks."""
         if any("is admitted" in line for line in self._cluster.logs.lines):
-            return 1  # Each disk hears of a new file in its own time.
+            return 1  # Admissions reach the disks at different times.
         founders = [tuple(self._founders(name).items()) for name in self._names]
         return len({each for each in founders if each})
 
     def unknowing(self) -> list[str]:
-        """Who has heard of a term, and does not know the founders."""
+        """Return the replicas that have a term but do not know the founders."""
         return [
             name
             for name, replica in self._cluster.replicas.items()
@@ -83,7 +84,7 @@ class Birth:
         ]
 
     def calm(self) -> None:
-        """All is healed: the group forms."""
+        """Heal the network, and wait until the group has formed or stopped."""
         self._cluster.world.network.heal()
         self._cluster.run_until(
             lambda: self._cluster.leader("s1") is not None or self._has_stopped(),
@@ -100,8 +101,7 @@ class Birth:
 
 class FoundingTests(SynchronousTestCase):
     def test_once(self) -> None:
-        """No two disks ever have different founders, nobody takes part who does not
-        know them, and in peace the group forms."""
+        """The founders are unique and known before any vote, and the group forms."""
         for seed in range(BIRTHS):
             birth = Birth(seed)
             for step in range(STEPS):

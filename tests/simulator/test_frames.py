@@ -1,4 +1,4 @@
-"""Lines that arrive altered, cut short or too long, between any two processes."""
+"""Lines between processes that arrive corrupt, truncated or too long."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ MARKS = (
 
 
 class FrameTests(SynchronousTestCase):
-    """The connection ends, the reason is logged, and the peer calls again."""
+    """The connection is closed, the reason is logged, and the peer reconnects."""
 
     def test_spoiled_lines(self) -> None:
-        """No spoiled line is believed, and none brings a replica down."""
+        """No damaged line is accepted, and none crashes a replica."""
         faults = ("corrupt line", "cut line", "long line")
         assert_reached(*MARKS, faults=faults, pause_seconds=0.3, target=None)

@@ -1,4 +1,4 @@
-"""The checker of what becomes of orders."""
+"""The check of the events of orders."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 def test_cancelled_after_an_upgrade():
-    """Only an order from before there were events may begin with its cancellation."""
+    """Only an order from before the upgrade may have a cancellation as first event."""
     orders = OrdersBook()
     orders.begin("old", OrderBook("ann", None, [("A", 1)]))
     orders.finish("old", Bought(1, [("A", 1, 1)]), None, 0, told=False)

@@ -1,4 +1,4 @@
-"""Real replicas whose group changes its members, or goes on from one file (R9)."""
+"""Membership changes and recovery from one file, with real replicas (R9)."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ A, B, C, D, E = (f"it{place}" for place in range(5))
 
 
 class Group(SynchronousTestCase):
-    """The inventory alone; nobody's configuration is edited unless a test does."""
+    """Runs only the inventory. Configuration files change only if a test edits them."""
 
     def begin(self, size: int, *, checked: bool = True, log_kept: int = 1_000) -> None:
         options = replace(
@@ -69,7 +69,7 @@ class Group(SynchronousTestCase):
         self.call("add_replica", name=member.name, address=member.address)
 
     def until_voters(self, *names: str) -> None:
-        """Run until these are the voters for all of them that run."""
+        """Run until every running replica in ``names`` has exactly these voters."""
 
         def agrees(raft: Raft | None) -> bool:
             return (
@@ -96,7 +96,7 @@ class ChangeTests(Group):
         return self.assertRaises(Refused, self.call, call, **args).code
 
     def test_three_five_three(self) -> None:
-        """Newcomers vote, by snapshots too; a leader goes, and knows that it has."""
+        """New replicas become voters via snapshots, and a removed leader knows it."""
         self.begin(3, log_kept=2)
         self.add()
         self.add()
@@ -131,7 +131,7 @@ class ChangeTests(Group):
         self.assertEqual(self.refusal("remove_replica", name=A), "conflict")
 
     def test_only_the_removed_has_its_removal(self) -> None:
-        """The other needs its vote and cannot get it: it has to lead once more."""
+        """A leader whose removal is only in its own log is re-elected."""
         self.begin(2)
         self.cluster.ask(A, "remove_replica", name=A)
         self.cluster.kill(B)
@@ -143,7 +143,7 @@ class ChangeTests(Group):
         self.assertEqual(self.leader(), B)
 
     def test_power_cut_at_the_promotion(self) -> None:
-        """The second voter knows of its admission, though not of its promotion."""
+        """After a power cut, a promoted voter knows of its admission and can vote."""
         self.begin(1)
         self.add()
         self.hosts[B].disk.tearing = True
@@ -157,7 +157,7 @@ class ChangeTests(Group):
         self.assertEqual(self.leader(), A)
 
     def test_a_sleeper_elects_a_stranger(self) -> None:
-        """All whom it knew are gone, and the only other voter needs its vote."""
+        """A replica that was down votes for a member that it has never heard of."""
         self.begin(3)
         self.cluster.kill(C)
         self.add()
@@ -170,7 +170,7 @@ class ChangeTests(Group):
         self.assertEqual(self.leader(), D)
 
     def test_the_only_founder_loses_its_file(self) -> None:
-        """Its configuration names it alone, yet it founds no second group."""
+        """The only founder rejoins with an empty file, and forms no second group."""
         self.begin(1)
         self.add()
         self.add()
@@ -193,7 +193,7 @@ class ChangeTests(Group):
         self.assertEqual((self.founders(A), self.founders(B)), ({}, {}))
 
     def test_newcomers_alone(self) -> None:
-        """A line with a vacant place founds nothing."""
+        """A replica whose configuration has a vacant position never bootstraps."""
         self.begin(1)
         self.cluster.provide("it")
         self.cluster.retire(A)
@@ -212,7 +212,9 @@ class ChangeTests(Group):
         self.assertEqual((self.raft(A).voters, self.raft(A).leads), ((A, B), False))
 
     def test_a_line_without_its_dash(self) -> None:
-        """It is refused with the right one; one that is outdated or moved is not."""
+        """A line that lacks its ``-`` is rejected, but an outdated or reordered one is
+        not.
+        """
         self.begin(3)
         membership = self.cluster.replicas[B].membership
         a, b, c = membership.group.line.split()
@@ -242,7 +244,7 @@ class ChangeTests(Group):
 
 
 class RecoveryTests(Group):
-    """The checkers know one history, which a recovery leaves: they stay away."""
+    """Recovery discards history, so most of these tests run without the checkers."""
 
     def recover(self, name: str, now_ms: int = 1_000) -> None:
         take_over(self.cluster.plain_cursor(name), machine_for("inventory"), now_ms)
@@ -259,7 +261,7 @@ class RecoveryTests(Group):
             self.assertEqual(self.cluster.tables(name), self.cluster.tables(names[0]))
 
     def test_the_old_majority_returns(self) -> None:
-        """It has gone on meanwhile, and gives that up."""
+        """The old majority is fenced, and discards what it committed meanwhile."""
         self.begin(3, checked=False)
         self.cluster.kill(C)
         self.call("remove_replica", name=C)
@@ -268,7 +270,7 @@ class RecoveryTests(Group):
         self.assert_whole(A, B, C)
 
     def test_all_founders_are_fenced(self) -> None:
-        """With empty files and the first configuration they found nothing."""
+        """Fenced founders with empty files do not bootstrap a new group."""
         self.begin(2, checked=False)
         self.add()
         self.until_voters(A, B, C)
@@ -283,7 +285,7 @@ class RecoveryTests(Group):
         self.assert_whole(A, B, C)
 
     def test_an_empty_file_between_both(self) -> None:
-        """It ends in the new epoch, and fences whom the survivor cannot reach."""
+        """An empty replica joins the new epoch, and fences the old replicas."""
         self.begin(5, checked=False)
         self.cluster.kill(E)
         self.empty(D)

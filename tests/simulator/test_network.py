@@ -21,7 +21,7 @@ pytestmark = pytest.mark.standard
 
 
 class Recorder(Protocol):
-    """Keeps all that happens to it."""
+    """Records the data that it receives, and why its connection was lost."""
 
     transport: Any
 
@@ -56,7 +56,7 @@ class RecorderFactory(Factory):
 
 @implementer(IPushProducer)
 class Source:
-    """A producer that only notes what it is told."""
+    """A producer that only records the calls that it gets."""
 
     def __init__(self) -> None:
         self.told: list[str] = []
@@ -85,14 +85,14 @@ class NetworkTestCase(SynchronousTestCase):
         return self.a.seams.network.client("10.0.0.2:2000").connect(RecorderFactory())
 
     def connect(self) -> tuple[Recorder, Recorder]:
-        """Both ends of a new connection from a to b."""
+        """Connect a to b, and return both ends."""
         dialled = self.dial()
         self.world.clock.run_for(0.1)
         return self.successResultOf(dialled), self.factory.made[-1]
 
 
 class ConnectionTests(NetworkTestCase):
-    """How connections begin and end."""
+    """Opening and closing connections."""
 
     def test_bytes_stay_in_order(self) -> None:
         """All bytes arrive, in order, some writes in two pieces."""
@@ -107,7 +107,7 @@ class ConnectionTests(NetworkTestCase):
         self.assertGreater(far.pieces, 1000)
 
     def test_addresses(self) -> None:
-        """Either end knows the other's host, and a port of its own."""
+        """Each end knows its own address and its peer's."""
         near, far = self.connect()
 
         self.assertEqual(near.transport.getPeer().host, "10.0.0.2")
@@ -116,7 +116,7 @@ class ConnectionTests(NetworkTestCase):
         self.assertEqual(far.transport.getPeer(), near.transport.getHost())
 
     def test_refused(self) -> None:
-        """Nobody listens: refused, after a way there and back."""
+        """A connection to a closed port is refused after one round trip."""
         self.port.stopListening()
 
         dialled = self.dial()
@@ -156,8 +156,9 @@ class ConnectionTests(NetworkTestCase):
         self.assertEqual(far.lost, error.ConnectionLost)
 
     def test_asleep_past_its_patience(self) -> None:
-        """A process that sleeps while it dials, for longer than it would wait, wakes to
-        the connection that was made; or it gives up, where it asks for that first."""
+        """A dialer that is paused past its timeout still gets the connection, or
+        cancels.
+        """
         for gives_up in (False, True):
             dialled = self.dial()
             self.a.pause()
@@ -174,7 +175,7 @@ class ConnectionTests(NetworkTestCase):
                 self.successResultOf(dialled)
 
     def test_cancelled(self) -> None:
-        """A cancelled attempt fails at once, and the other end is told."""
+        """A cancelled attempt fails at once, and the server sees a reset."""
         dialled = self.dial()
         self.world.clock.run_while(lambda: not self.factory.made, seconds_max=1)
 
@@ -185,7 +186,7 @@ class ConnectionTests(NetworkTestCase):
         self.assertEqual(self.factory.made[0].lost, error.ConnectionLost)
 
     def test_crash(self) -> None:
-        """A crashed process says nothing; its peers' connections are reset."""
+        """A crashed process gets no callbacks, and its peers' connections are reset."""
         near, far = self.connect()
 
         self.b.crash()
@@ -204,7 +205,7 @@ class ConnectionTests(NetworkTestCase):
 
 
 class CutTests(NetworkTestCase):
-    """What a partition does."""
+    """Network partitions."""
 
     def test_held(self) -> None:
         """What is sent into a cut link arrives after the heal, in order."""
@@ -225,7 +226,7 @@ class CutTests(NetworkTestCase):
         )
 
     def test_lost(self) -> None:
-        """What is sent into a link that loses is gone; what follows arrives."""
+        """In mode ``lost``, data sent during the partition never arrives."""
         near, far = self.connect()
 
         self.network.partition(["a"], ["b"], how="lost")
@@ -238,8 +239,7 @@ class CutTests(NetworkTestCase):
         self.assertEqual(far.received, b"there")
 
     def test_user_timeout(self) -> None:
-        """Who has dialled does not wait for long for an acknowledgement, whichever way
-        is cut; the other end hears of that when it writes."""
+        """The dialer times out on unacknowledged data. Its peer notices on writing."""
         self.network.user_timeout = 2.0
         for cut in (("a", "b"), ("b", "a")):
             near, far = self.connect()
@@ -262,7 +262,7 @@ class CutTests(NetworkTestCase):
             self.assertIs(far.lost, error.ConnectionLost)
 
     def test_user_timeout_of_a_full_window(self) -> None:
-        """A full window counts, too, until the other end reads again."""
+        """The timeout also applies while the receiver's window is full."""
         self.network.user_timeout = 2.0
         near, far = self.connect()
         far.transport.pauseProducing()
@@ -275,8 +275,7 @@ class CutTests(NetworkTestCase):
         self.assertIs(near.lost, error.ConnectionLost)
 
     def test_healed_in_time(self) -> None:
-        """A cut that is over sooner does no harm, however many follow; a later one that
-        stays does."""
+        """Partitions shorter than the timeout do no harm, however many there are."""
         self.network.user_timeout = 2.0
         near, far = self.connect()
         for _ in range(5):
@@ -295,7 +294,7 @@ class CutTests(NetworkTestCase):
         self.assertIs(near.lost, error.ConnectionLost)
 
     def test_one_way(self) -> None:
-        """A link may be cut in one direction alone."""
+        """A link can be cut in only one direction."""
         near, far = self.connect()
         self.network.cut(["a"], ["b"])
 
@@ -318,7 +317,7 @@ class CutTests(NetworkTestCase):
         self.assertEqual(self.factory.made, [])
 
     def test_half_open(self) -> None:
-        """A peer that died unheard is noticed by what is written to it later."""
+        """An unnoticed crash is detected by the next write."""
         near, _ = self.connect()
         self.network.partition(["a"], ["b"], how="lost")
         self.b.crash()
@@ -345,7 +344,7 @@ class CutTests(NetworkTestCase):
         self.assertTrue(200 < self.network.writes_lost < 400)
 
     def test_loss_of_some(self) -> None:
-        """Or only those that begin in a certain way: no handshake, nor what follows."""
+        """Loss can be limited to writes with a given prefix."""
         self.network.link("a", "b").loss = 1.0
         self.network.link("a", "b").lost = b"lost"
         near, far = self.connect()
@@ -389,7 +388,7 @@ class BackpressureTests(NetworkTestCase):
         self.assertEqual(source.told, ["stop"])
 
     def test_close_waits(self) -> None:
-        """A close waits until the other end has taken what was written."""
+        """A close waits until the other end has read all data."""
         near, far = self.connect()
         far.transport.pauseProducing()
         near.transport.write(b"x" * 500_000)
@@ -406,10 +405,10 @@ class BackpressureTests(NetworkTestCase):
 
 
 class DelayTests(SynchronousTestCase):
-    """How long things take."""
+    """Link delays."""
 
     def test_delay(self) -> None:
-        """A link's delay is the least that each way takes."""
+        """A connection takes at least one round trip."""
         world = World(1, lambda: Link(delay_min=0.4, delay_mean=0.0))
         factory = RecorderFactory()
         world.host("b").seams.network.server("10.0.0.2:2000").listen(factory)

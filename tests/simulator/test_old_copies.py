@@ -13,7 +13,7 @@ NAMES = ("s1r0", "s1r1", "s1r2")
 
 
 class OldCopyTests(SynchronousTestCase):
-    """The shard's replica s1r2 has an old copy put in place of its file."""
+    """The file of s1r2 is replaced by an older copy."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=3)
@@ -35,7 +35,7 @@ class OldCopyTests(SynchronousTestCase):
         ]
 
     def assert_taken_back(self) -> None:
-        """It begins anew, and counts again in the end."""
+        """Assert that s1r2 detects the old copy, is rebuilt, and is admitted again."""
         self.cluster.run_until(
             lambda: bool(self.said("s1r2", "the new file of s1r2 is admitted")),
             seconds_max=10,
@@ -44,7 +44,7 @@ class OldCopyTests(SynchronousTestCase):
         self.assertIn("old copy", line)
 
     def test_all_have_restarted(self) -> None:
-        """It is noticed though no memory has outlived what it has acknowledged."""
+        """The old copy is detected even after all replicas have restarted."""
         self.cluster.kill(*NAMES)
         self.disk.restore(self.copy)
         self.cluster.start(*NAMES)
@@ -52,8 +52,7 @@ class OldCopyTests(SynchronousTestCase):
         self.assert_taken_back()
 
     def test_one_has_met_it(self) -> None:
-        """One of the others is enough: the copy's vote does not make it a leader
-        without what was acknowledged while it was away."""
+        """One peer suffices to detect the copy, so its vote elects no stale leader."""
         self.cluster.kill("s1r1")
         shopper = Shopper("ada", self.cluster.client(), self.host.seams)
         account = {"username": "ada", "password": "password1"}
@@ -70,8 +69,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.do(shopper.log_in())
 
     def test_copy_of_a_file_that_was_replaced(self) -> None:
-        """A file in whose place another one was let in never counts again: else one
-        who remembers its later starts would have the replica begin anew then."""
+        """A copy of a file that has since been replaced is never admitted again."""
         remembering = self.cluster.world.hosts["s1r0"].disk
         self.cluster.kill("s1r0")
         copy = remembering.copy()
@@ -96,8 +94,7 @@ class OldCopyTests(SynchronousTestCase):
         self.assertIsNotNone(self.cluster.leader("s1"))
 
     def test_who_believes_in_it(self) -> None:
-        """A copy of a file that was replaced does not count, whatever its replica
-        believes that has not heard of it yet."""
+        """Peers do not count a replaced file, whatever its replica believes."""
         self.cluster.kill("s1r2")
         self.disk.wipe()
         self.cluster.start("s1r2")
@@ -125,7 +122,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.run_for(1)
 
     def test_all_files_together(self) -> None:
-        """A backup of the whole group that is put back is no old copy to anybody."""
+        """Restoring all of a group's files together is not treated as an old copy."""
         self.cluster.kill(*NAMES)
         disks = [self.cluster.world.hosts[name].disk for name in NAMES]
         copies = [disk.copy() for disk in disks]
@@ -144,7 +141,7 @@ class OldCopyTests(SynchronousTestCase):
             self.assertEqual(self.said(name, "begins anew"), [])
 
     def test_restarts(self) -> None:
-        """Whoever starts again and again, or loses its power, has no old copy."""
+        """Repeated restarts and power cuts are not mistaken for an old copy."""
         for number in range(5):
             self.cluster.kill("s1r2", power_lost=number % 2 == 0)
             self.cluster.start("s1r2")
@@ -156,7 +153,7 @@ class OldCopyTests(SynchronousTestCase):
         self.assertEqual(role, "follower")
 
     def test_among_other_troubles(self) -> None:
-        """Troubled runs put old copies back among other faults, and nothing is lost."""
+        """Old copies lose no data when combined with other random faults."""
         assert_reached(
             "old copy",
             "an old copy",

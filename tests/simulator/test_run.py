@@ -1,6 +1,6 @@
-"""Runs of ``cartnet simulate``: swarms of options, one history a seed.
+"""Complete runs of ``cartnet simulate``, with options drawn from the seed.
 
-``CARTNET_SIMULATE=A..B`` runs those of one virtual minute instead.
+Set ``CARTNET_SIMULATE=A..B`` to run seeds A to B for one virtual minute each.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from tests.simulator.profiles import DEFAULTS, ScriptedRun
 from tests.simulator.running import assert_clean, assert_reached
 
 UPGRADED = (2, 5, 10)
-"""Seeds that draw an upgrade, where there is another release."""
+"""Seeds that draw an upgrade if an older release is given."""
 
 
 def seeds() -> list[tuple[int, float]]:
@@ -37,7 +37,7 @@ def seeds() -> list[tuple[int, float]]:
 
 
 class Failing(Run):
-    """A run that ends at once."""
+    """A run that raises a given error at once."""
 
     def __init__(self, error: Exception) -> None:
         super().__init__(1, draw(1))
@@ -49,7 +49,7 @@ class Failing(Run):
 
 
 class Sticking(Run):
-    """A run that goes on for a moment, then sticks, with a write that is gone."""
+    """A run that invents an acknowledged write, and then gets stuck."""
 
     @override
     def safety(self, seconds: float) -> None:
@@ -63,23 +63,23 @@ class Sticking(Run):
 
 
 class RunTests(SynchronousTestCase):
-    """Faults, then peace, then a verdict."""
+    """Runs with a fault phase, a healing phase and a verdict."""
 
     @pytest.mark.standard
     def test_seeds(self) -> None:
-        """Every guarantee is kept, whatever the seed draws."""
+        """Every guarantee holds for each seed."""
         for seed, minutes in seeds():
             assert_clean(seed, minutes)
 
     def test_upgrades(self) -> None:
-        """Nor does it matter that the cluster is upgraded from another release."""
+        """Every guarantee holds during an upgrade from each older release."""
         for release in RELEASES:
             for seed in UPGRADED:
                 assert_clean(seed, 0.1, former=source(release))
 
     @pytest.mark.standard
     def test_upgrades_with_failing_syncs(self) -> None:
-        """Each former release learns of a failed sync in its own way."""
+        """A failed sync can be injected into each older release."""
         for release in RELEASES:
             assert_reached(
                 "a former release's sync failed",
@@ -93,12 +93,12 @@ class RunTests(SynchronousTestCase):
             )
 
     def test_hold_of_the_last_moment(self) -> None:
-        """A run waits for the end of a hold that was not yet in the tables."""
+        """A run waits for a stock hold to end even if it was not flushed yet."""
         orders = []
 
         def fill_cart(run: ScriptedRun) -> None:
             run.open_idle_shop()
-            # The checks read the file of s1r0, and a follower writes its tables late.
+            # The checks read the file of s1r0, and a follower flushes late.
             if run.cluster.leader("s1") == "s1r0":
                 run.cluster.replicas["s1r0"].transfer("s1r1")
             run.call("add_to_cart", item="A", quantity=1)
@@ -115,7 +115,7 @@ class RunTests(SynchronousTestCase):
         self.assertEqual(orders, [("unpaid", None)], "unpaid, and not in the tables")
 
     def test_rare_paths(self) -> None:
-        """What tells that a rare path was taken is what the product says there."""
+        """Each log text that marks a rare path still occurs in the product's source."""
         package = Path(cartnet.__file__).parent
         modules = [p for p in package.rglob("*.py") if "simulator" not in p.parts]
         code = "".join(path.read_text("utf-8") for path in modules)
@@ -123,7 +123,7 @@ class RunTests(SynchronousTestCase):
         self.assertEqual([mark for mark in RARE if mark not in code], [])
 
     def test_one_seed_is_one_history(self) -> None:
-        """In any process, whatever the hash seed is."""
+        """A seed gives the same output in every process, whatever the hash seed."""
         upgraded = ("--minutes", 0.05, "--upgrade-from", source())
         for seed, *options in ((3,), (UPGRADED[0], *upgraded)):
             arguments = ("simulate", "--seed", seed, "--minutes", 0.1, *options)
@@ -143,7 +143,7 @@ class RunTests(SynchronousTestCase):
         self.assertRegex(digests.pop(), "^[0-9a-f]{64}$")
 
     def test_statuses(self) -> None:
-        """Crashes, what never comes, and broken guarantees are told apart."""
+        """A crash, a stuck run and a violation have different exit statuses."""
         for error, status in (
             (ZeroDivisionError("by us"), 127),
             (Stuck("no leader"), 128),
@@ -154,15 +154,14 @@ class RunTests(SynchronousTestCase):
             self.assertIn(str(error), outcome.told)
 
     def test_stuck_and_broken(self) -> None:
-        """A run that sticks is told for what its logs show to be broken, if anything
-        is."""
+        """If a stuck run has also violated a guarantee, the violation is reported."""
         outcome = Sticking(1, draw(1)).run(1.0)
 
         self.assertEqual(outcome.status, 129)
         self.assertIn("what was acknowledged is in the log", outcome.told)
 
     def test_options(self) -> None:
-        """Seeds differ in what they do, and together do everything."""
+        """The drawn options vary, and together cover every fault and group size."""
         drawn = [draw(seed) for seed in range(200)]
 
         self.assertEqual({kind for each in drawn for kind in each.faults}, {*FAULTS})
@@ -173,7 +172,7 @@ class RunTests(SynchronousTestCase):
         self.assertFalse(any(each.former for each in drawn))
 
     def test_options_of_upgrades(self) -> None:
-        """Another release is all that an upgraded run has, and others do not."""
+        """Offering an older release changes no option except ``former``."""
         drawn = [(draw(seed), draw(seed, source())) for seed in range(60)]
 
         upgraded = [one for one, other in drawn if one != other]

@@ -1,4 +1,4 @@
-"""W4: many want the same item, and there is little of it, while leaders crash."""
+"""Many customers compete for little stock while leaders crash (W4)."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from tests.simulator.running import assert_reached
 
 
 class SaleTests(SynchronousTestCase):
-    """A flash sale, from its first customer to the last one who gets nothing."""
+    """A flash sale that runs until the item is sold out."""
 
     def test_leaders_crash(self) -> None:
-        """All that there is gets sold, and not one piece more."""
+        """All the stock is sold, and not one unit more."""
         tally = assert_reached(
             "crash leader",
             sizes={"lb": 3, "s1": 3, "it": 3},

@@ -1,4 +1,4 @@
-"""Real replicas whose disks take their time, in simulated time (L3)."""
+"""Replicas whose disks stall, in simulated time (L3)."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ FIVE = SMALL.replace("10.0.1.3:5005", "10.0.1.3:5005 10.0.1.4:5005 10.0.1.5:5005
 
 STALL_SECONDS = 10.0
 NOTICED_SECONDS_MAX = 0.5
-"""How much later than it might a leader hands over, and the next one serves."""
+"""The slack allowed for a transfer to start and the new leader to serve."""
 
 
 class StalledDiskTests(SynchronousTestCase):
-    """The disk of the shard's leader s1r0, or of another, takes ten seconds."""
+    """A disk of the shard, usually that of its leader s1r0, stalls for ten seconds."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=4)
@@ -51,7 +51,7 @@ class StalledDiskTests(SynchronousTestCase):
         return [self.cluster.replicas[name].term for name in names]
 
     async def add(self, key: str) -> Any:
-        """Have s1's leader add one A; ask once."""
+        """Add one unit of A at the shard's leader, without retrying."""
         args = {"item": "A", "quantity": 1}
         session = self.shopper.session
         answer = await self.shard.call(
@@ -60,7 +60,7 @@ class StalledDiskTests(SynchronousTestCase):
         return msgspec.json.decode(answer)
 
     def begin(self, key: str) -> list[Any]:
-        """Begin to add one A: what it comes to will be in the list."""
+        """Start :meth:`add`, and return a list that will receive its result."""
         outcome: list[Any] = []
         Deferred.fromCoroutine(self.add(key)).addBoth(outcome.append)
         return outcome
@@ -70,8 +70,7 @@ class StalledDiskTests(SynchronousTestCase):
         return sum(line["quantity"] for line in cart["items"])
 
     def test_hand_over(self) -> None:
-        """After two seconds of one sync the leader hands over, by one election that
-        nobody's patience has caused, and the next one serves."""
+        """After a stall of two seconds the leader hands over, in one election."""
         terms = self.terms()
         self.stall("s1r0")
         self.begin("first")
@@ -91,7 +90,7 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertEqual(self.quantity(), 2)
 
     def test_followers_are_enough(self) -> None:
-        """What needs memory alone is answered at once, and outlives the leader."""
+        """Writes to cached objects commit on the followers, and survive a power cut."""
         self.cluster.do(self.add("before"))
         self.stall("s1r0")
         began = self.cluster.world.clock.seconds()
@@ -104,7 +103,7 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertEqual(self.quantity(), 6)
 
     def test_watched_cart(self) -> None:
-        """A watcher's carts come from memory: no disk has to write tables for it."""
+        """A watched cart is read from memory, without waiting for a flush."""
         self.cluster.do(self.add("before"))
         self.stall("s1r0")
         self.cluster.do(self.add("during"))
@@ -118,7 +117,7 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertEqual(states(replica.now() + SESSION_SECONDS_MAX), {})
 
     def test_failed_stale_read(self) -> None:
-        """An error at which SQLite ends the transaction fails that read alone."""
+        """A query that aborts its transaction fails only that read."""
 
         def query(tables: Any) -> None:
             tables.cursor.execute("ROLLBACK")
@@ -131,8 +130,7 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertEqual(self.cluster.leader("s1"), "s1r0")
 
     def test_turns(self) -> None:
-        """Members write the tables of one digest one after the other, and all in time
-        for a dispute."""
+        """Members flush for a digest in turn, and all within the dispute timeout."""
         self.patch(digest, "DIGEST_ENTRIES_BATCHED", 128)
         world, names = self.cluster.world, ("s1r0", "s1r1", "s1r2")
         recorded = {}
@@ -151,12 +149,11 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertTrue(first + 0.2 < second + 0.1 < third < first + 0.4, recorded)
 
     def test_calls_in_hand(self) -> None:
-        """What the leader had in hand is unknown, not refused: it was done, once; and
-        what was acknowledged before, during and after the stall is all there."""
+        """Calls pending in a stall time out, take effect once, and nothing is lost."""
         self.cluster.do(self.add("before"))
         self.cluster.run_for(1)
         self.stall("s1r0")
-        self.begin("before")  # This key has to be read from the file, and all wait.
+        self.begin("before")  # Reading this key from disk blocks the later calls.
         in_hand = [self.begin(f"in hand {n}") for n in range(5)]
 
         self.cluster.run_until(lambda: all(in_hand), seconds_max=4)
@@ -170,14 +167,14 @@ class StalledDiskTests(SynchronousTestCase):
         self.cluster.do(self.add("after"))
         self.assertEqual(self.quantity(), 7)
 
-        # Its disk goes on, it catches up, and has its office back.
+        # After the stall it catches up and leads again.
         self.cluster.run_until(
             lambda: self.cluster.leader("s1") == "s1r0", seconds_max=40
         )
         self.assertEqual(self.quantity(), 7)
 
     def test_followers_disk(self) -> None:
-        """A follower whose disk stalls holds nothing up and changes no term."""
+        """A follower's stalled disk delays nothing and causes no election."""
         terms = self.terms()
         self.stall("s1r2")
         for n in range(20):
@@ -188,8 +185,7 @@ class StalledDiskTests(SynchronousTestCase):
         self.assertEqual(self.quantity(), 20)
 
     def test_every_disk(self) -> None:
-        """Where all disks stall there is nobody to hand over to: no term changes, and
-        nothing is acknowledged until a majority has it on disk."""
+        """If all disks stall, there is no election and no early reply."""
         terms = self.terms()
         self.stall("s1r0", "s1r1", "s1r2")
         in_hand = self.begin("first")
@@ -202,10 +198,10 @@ class StalledDiskTests(SynchronousTestCase):
 
 
 class LeavingTests(SynchronousTestCase):
-    """A leader that is told to stop hands over first."""
+    """A leader that is stopped transfers leadership first."""
 
     def test_next_of_five(self) -> None:
-        """Not to who would be next if its disk did not stall, but to one who can."""
+        """The transfer skips the next preferred replica if its disk is stalled."""
         cluster = SimulatedCluster(1, FIVE)
         cluster.start()
         cluster.run_until_serving()
@@ -225,7 +221,7 @@ class LeavingTests(SynchronousTestCase):
 
 
 class StallingTests(SynchronousTestCase):
-    """Shopping while one disk after another holds its replica up."""
+    """Shopping while disks stall at random."""
 
     def test_seeds(self) -> None:
         """No order is lost or doubled, stock is conserved, and all replicas agree."""

@@ -15,11 +15,11 @@ from tests.simulator.running import assert_reached
 NAMES = ("it0", "it1", "it2")
 
 CHECKED_SECONDS = FIRST_RECOUNT_SECONDS + 2 * FIRST_RECOUNT_APART_SECONDS + 1
-"""By then the last of three has been checked."""
+"""The time by which all three replicas have finished their first scrub."""
 
 
 class UncheckedTests(SynchronousTestCase):
-    """An inventory each of whose files is a large one from its next start on."""
+    """An inventory whose files count as large from their next start on."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=5)
@@ -55,7 +55,7 @@ class UncheckedTests(SynchronousTestCase):
         self.assertEqual(cluster.tables(name), cluster.tables("it1"))
 
     def test_all_unchecked(self) -> None:
-        """They elect within a second, and are checked in turn under that leader."""
+        """Unchecked replicas elect a leader within a second, then scrub in turn."""
         self.restart(*NAMES)
 
         self.assertEqual((self.elected(), self.said("and sound")), ("it0", []))
@@ -65,7 +65,7 @@ class UncheckedTests(SynchronousTestCase):
         self.assertEqual(self.cluster.replicas["it0"].term, term)
 
     def test_refused_start(self) -> None:
-        """A wrong configuration ends the start, and is not taken for damaged rows."""
+        """A configuration error fails the start, and is not mistaken for damage."""
 
         def refuse(*_: object) -> None:
             raise StartError("the line lacks a -")
@@ -100,7 +100,7 @@ class UncheckedTests(SynchronousTestCase):
         self.assertEqual(self.elected(after="it0"), "it2")
 
     def test_an_unchecked_leader_yields(self) -> None:
-        """Also to the last in the order."""
+        """An unchecked leader yields to a checked replica, even the least preferred."""
         self.check_late()
         self.cluster.kill("it2")
         self.restart("it0", "it1")
@@ -121,14 +121,14 @@ class UncheckedTests(SynchronousTestCase):
         self.assert_rebuilt("it0", FIRST_RECOUNT_SECONDS + 1)
 
     def test_damage_that_breaks_a_write(self) -> None:
-        """A replica that does not live to see its recount is rebuilt all the same."""
+        """A replica that damage stops before its first scrub is still rebuilt."""
         self.check_late()
         self.restart(*NAMES, sql="UPDATE digest SET digest = 'no number'")
 
         self.assert_rebuilt("it0", 2)
 
     def test_a_mistake_of_ours(self) -> None:
-        """It costs no sound file."""
+        """A programming error does not quarantine a good file."""
         self.restart("it2")
         self.cluster.run_for(1)
         replica = self.cluster.replicas["it2"]

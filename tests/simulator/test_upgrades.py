@@ -18,7 +18,7 @@ SHARD = ("s1r0", "s1r1", "s1r2")
 
 
 class UpgradeTests(SynchronousTestCase):
-    """Three groups of three, all of the former release at first."""
+    """Three groups of three, which all start with the older release."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=1, former=load(source()))
@@ -27,7 +27,7 @@ class UpgradeTests(SynchronousTestCase):
         self.cluster.run_until_serving()
 
     def change(self, name: str, *, back: bool = False, wiped: bool = False) -> None:
-        """End a process, and start the other release's in its place."""
+        """Restart a replica with the new release, or with the old one if ``back``."""
         if name in self.cluster.replicas:
             self.cluster.kill(name)
         if back:
@@ -39,7 +39,7 @@ class UpgradeTests(SynchronousTestCase):
         self.cluster.start(name)
 
     def change_all(self) -> None:
-        """Have the new release on the whole shard, and its version spoken."""
+        """Upgrade the whole shard, and wait for the new format version."""
         for name in SHARD:
             self.change(name)
         self.until(lambda: self.versions() == [versions.NEWEST] * 3)
@@ -48,15 +48,14 @@ class UpgradeTests(SynchronousTestCase):
         self.cluster.run_until(condition, seconds_max=5)
 
     def versions(self) -> list[int]:
-        """What the shard's members speak, as far as they know; all are upgraded."""
+        """Return the format version that each member of the shard has applied."""
         return [self.cluster.replicas[name].version for name in SHARD]
 
     def said(self, text: str) -> bool:
         return any(text in line for line in self.cluster.logs.lines)
 
     def test_one_by_one(self) -> None:
-        """Customers go on shopping; with its last member a group speaks the next
-        version, and a cart is offered what that has."""
+        """Shopping continues, and new features appear after the last member."""
         seams = self.cluster.world.host("client").seams
         shopper = Shopper("ada", self.cluster.client(), seams)
         account = {"username": "ada", "password": "password1"}
@@ -81,13 +80,12 @@ class UpgradeTests(SynchronousTestCase):
         )
         self.assertEqual(shop()[0]["checkout_takes"], ["version", "contact"])
         listed = self.cluster.do(shopper.surely("list_orders", {}))["orders"]
-        # What becomes of an order is told with it from the new version on.
+        # The new version adds fields to orders, so compare only the old ones.
         for order, told in zip(reversed(orders), listed[1:], strict=True):
             self.assertEqual(order, {name: told[name] for name in order})
 
     def test_back(self) -> None:
-        """The former release refuses a file that the new one has opened. Without it,
-        its replica is admitted, as long as its group speaks the former version."""
+        """A downgrade needs an empty file, and works until the group is upgraded."""
         self.change("s1r1")
         self.until(lambda: self.cluster.all_count("s1"))
 
@@ -101,8 +99,9 @@ class UpgradeTests(SynchronousTestCase):
         self.assertEqual(self.cluster.replicas["s1r0"].version, versions.FIRST)
 
     def test_too_late(self) -> None:
-        """Once its group speaks the next version, the former release is turned away;
-        the new one is let in with the file that this has made."""
+        """After the upgrade the old release is rejected, but the new one can use its
+        file.
+        """
         self.change_all()
 
         self.change("s1r1", back=True, wiped=True)
@@ -116,8 +115,7 @@ class UpgradeTests(SynchronousTestCase):
         self.assertEqual(self.versions(), [versions.NEWEST] * 3)
 
     def test_every_way(self) -> None:
-        """Whatever happens to a host while it gets the new release, in the end all
-        count, and speak its version."""
+        """Every rollout scenario ends with all replicas admitted and upgraded."""
         tally = Tally()
         rollout = Rollout(self.cluster, tally, lambda told: None)
         for way, name in zip(rollout.ways, self.cluster.topology.names, strict=False):
@@ -142,8 +140,7 @@ class UpgradeTests(SynchronousTestCase):
         )
 
     def test_an_entry_under_way(self) -> None:
-        """Once the entry is in a log it may be committed, however long that takes: from
-        then on the former release is turned away."""
+        """The old release is rejected as soon as the upgrade entry is in the log."""
         self.change("s1r0")
         self.change("s1r1")
         leader = self.cluster.replicas["s1r0"]
@@ -167,8 +164,7 @@ class UpgradeTests(SynchronousTestCase):
         self.until(lambda: leader.version == versions.NEWEST)
 
     def test_late_follower(self) -> None:
-        """Who hears late that its group was upgraded has let the former release in
-        meanwhile. It then turns it away, too, and sends it nothing when it leads."""
+        """A follower that applies the upgrade late then disconnects an old peer."""
         self.change("s1r0")
         self.change("s1r1")
         leader = self.cluster.replicas["s1r0"]

@@ -1,4 +1,4 @@
-"""One seed is one history, and nothing of the real world is in it."""
+"""The simulated world is deterministic, and independent of the real one."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from tests.simulator.processes import said
 
 
 class HistoryTests(SynchronousTestCase):
-    """What a run depends on."""
+    """A run depends only on its seed."""
 
     def test_same_seed(self) -> None:
-        """One seed gives one history, another seed another."""
+        """The same seed gives the same history, and another seed a different one."""
         self.assertEqual(echoes.digest(1), echoes.digest(1))
         self.assertNotEqual(echoes.digest(1), echoes.digest(2))
 
     def test_other_process(self) -> None:
-        """Nor does it depend on the process, the hash seed or a global reactor."""
+        """A history does not depend on the process, hash seed or global reactor."""
         digests = {
             said("tests.simulator.echoes", 1, hash_seed=hash_seed)
             for hash_seed in (0, 77)
@@ -27,7 +27,7 @@ class HistoryTests(SynchronousTestCase):
         self.assertEqual(digests, {echoes.digest(1)})
 
     def test_streams_are_apart(self) -> None:
-        """A further draw for one purpose changes nothing for another."""
+        """An extra draw from one random stream does not affect the others."""
         one, other = World(5), World(5)
         one.host("a").seams.random.random()
 
@@ -40,21 +40,21 @@ class HistoryTests(SynchronousTestCase):
 
 
 class HostTests(SynchronousTestCase):
-    """What a host's process is handed."""
+    """The environment of a simulated process."""
 
     def setUp(self) -> None:
         self.world = World(1)
         self.host = self.world.host("a")
 
     def test_wall_clock(self) -> None:
-        """The wall clock runs with the true time, and may be off."""
+        """The wall clock follows simulated time, plus the host's offset."""
         self.world.clock.run_until(10)
         self.host.wall_offset = -3600.0
 
         self.assertEqual(self.host.seams.wall(), EPOCH + 10 - 3600)
 
     def test_in_thread(self) -> None:
-        """A long computation's result or failure comes after a while."""
+        """``in_thread`` delivers its result or failure after a simulated delay."""
         result = self.host.seams.in_thread(pow, 2, 10)
         failure = self.host.seams.in_thread(int, "x")
         self.assertNoResult(result)
@@ -65,7 +65,7 @@ class HostTests(SynchronousTestCase):
         self.failureResultOf(failure, ValueError)
 
     def test_new_process(self) -> None:
-        """After a crash nothing of the old process comes back; tokens are new."""
+        """After a crash, old callbacks never fire, and new tokens differ."""
         old = self.host.seams
         result = old.in_thread(pow, 2, 10)
 
@@ -76,8 +76,9 @@ class HostTests(SynchronousTestCase):
         self.assertNotEqual(old.token_bytes(16), self.host.seams.token_bytes(16))
 
     def test_pause(self) -> None:
-        """What falls due while a process hangs happens once it goes on, in order, and
-        can be cancelled until then."""
+        """Timers that fall due during a pause fire in order afterwards, unless
+        cancelled.
+        """
         happened: list[str] = []
         clock = self.host.seams.clock
         late = clock.callLater(2, happened.append, "late")
@@ -95,7 +96,7 @@ class HostTests(SynchronousTestCase):
         self.assertEqual(happened, ["later", "last"])
 
     def test_crash_of_a_paused_process(self) -> None:
-        """What has waited in a process that is killed never happens."""
+        """Timers of a process that is killed while paused never fire."""
         happened: list[str] = []
         self.host.seams.clock.callLater(1, happened.append, "never")
         self.host.pause()

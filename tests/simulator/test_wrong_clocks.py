@@ -1,4 +1,4 @@
-"""Machines that boot with a wrong clock: the shop's time is that of most."""
+"""Machines that boot with a wrong clock. The shop follows the majority's time."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class WrongClockTests(SynchronousTestCase):
         return EPOCH + self.cluster.world.clock.seconds()
 
     def start(self, *wrong: str) -> Shopper:
-        """Start all; the clocks of some are two days ahead."""
+        """Start the cluster, with the named hosts' clocks two days ahead."""
         for name in wrong:
             self.cluster.world.hosts[name].wall_offset = 2 * DAY
         self.cluster.start()
@@ -38,7 +38,7 @@ class WrongClockTests(SynchronousTestCase):
         return shopper
 
     def order(self, shopper: Shopper) -> int:
-        """Buy something; return when that was, as its user is told."""
+        """Place an order, and return its ``placed_at``."""
         item = {"item": "A", "quantity": 1}
         self.cluster.do(shopper.surely("add_to_cart", item))
         placed: int = self.cluster.do(shopper.surely("checkout", {}))["placed_at"]
@@ -52,7 +52,7 @@ class WrongClockTests(SynchronousTestCase):
         return time
 
     def test_one_of_three(self) -> None:
-        """The preferred leaders' clocks are wrong, and nobody's time is."""
+        """Wrong clocks on the preferred leaders do not affect the groups' time."""
         shopper = self.start("lb0", "s1r0", "it0")
 
         self.assert_near(self.order(shopper), self.now, 2)
@@ -61,8 +61,7 @@ class WrongClockTests(SynchronousTestCase):
             self.assert_near(self.log_time(group), self.now, 30)
 
     def test_most_were_wrong(self) -> None:
-        """Once they are right again, log time goes on as fast as clocks do, and dates
-        are right."""
+        """After the clocks are fixed, dates are right and log time advances."""
         names = [name for name in self.cluster.topology.names if name[-1] in "01"]
         shopper = self.start(*names)
         self.order(shopper)
@@ -74,7 +73,7 @@ class WrongClockTests(SynchronousTestCase):
         self.cluster.run_for(1)
         before = self.log_time("it")
         self.assertGreater(before, self.now + KEY_SECONDS_MAX)
-        # Operators are shown it.
+        # The status shows the skew to operators.
         leaders = [
             status
             for replica in self.cluster.replicas.values()
@@ -90,7 +89,7 @@ class WrongClockTests(SynchronousTestCase):
         self.assert_near(self.log_time("it"), before + 100, 5)
 
     def test_version(self) -> None:
-        """These are groups that speak the version in which clocks are told."""
+        """These tests run at the newest format version, which exchanges clocks."""
         self.start()
         self.assertEqual(
             {replica.version for replica in self.cluster.replicas.values()},

@@ -1,14 +1,14 @@
-"""How anything reaches a group: connections, the leader, retries, feeds.
+"""The client of a Raft group: connections, leader search, retries and watches.
 
 Read in this order::
 
-    interfaces.py   what calls want of it
-    group.py        :class:`GroupClient`, what everybody else uses
-    outcome.py      what the refusals of one call add up to (pure)
-    members.py      the group's members: links, the search for the leader
-    leader_hint.py  who leads, as far as the members' words go (pure)
-    link.py         one proven connection to one member, shared by all calls
-    dial.py         how such a connection is made
-    watch.py        a feed that survives its sources
-    discovery.py    asks the groups who their members are by now
+    interfaces.py     the client interfaces that request handlers depend on
+    group.py          :class:`GroupClient`, the entry point of this package
+    outcome.py        decides whether to retry, and which error to report (pure)
+    member_links.py   keeps a link to each member and searches for the leader
+    leader_hint.py    tracks which member is believed to lead (pure)
+    link.py           one authenticated connection, shared by all calls
+    member_dialer.py  opens and authenticates such connections
+    watch.py          a subscription that fails over to another member
+    discovery.py      polls the groups for membership changes
 """

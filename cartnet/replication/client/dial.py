@@ -1,4 +1,4 @@
-"""How a client's connection to a member is made: dialled by name, proven both ways."""
+"""Opens mutually authenticated connections from a client to a group's members."""
 
 from __future__ import annotations
 
@@ -18,8 +18,10 @@ if TYPE_CHECKING:
 Dial = Callable[
     ["Member", Callable[[bytes], None], Callable[[], None]], "Deferred[Connection]"
 ]
-"""Dials a member; each later line goes to the first callable, the end of a proven
-connection to the second. Cancelling gives the attempt up."""
+"""A function ``(member, on_line, on_lost)`` that connects to a member. ``on_line``
+receives each line after the handshake, and ``on_lost`` is called when the authenticated
+connection ends. Cancel the Deferred to abandon the attempt.
+"""
 
 
 def dialler(
@@ -30,7 +32,7 @@ def dialler(
     group: Group,
     purpose: Purpose = "client",
 ) -> Dial:
-    """Make what dials the members of ``group`` in the name of ``name``."""
+    """Return a function that connects to members of ``group`` as ``name``."""
     mine = Identity(cluster=cluster, replica=name, purpose=purpose)
 
     def dial_member(

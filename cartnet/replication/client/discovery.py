@@ -1,4 +1,4 @@
-"""Keeps a process's book up to date: it asks the replicas who their members are."""
+"""Keeps a process's view of the cluster membership current by polling replicas."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def tell_differences(book: Book, source: str, logger: Logger) -> None:
-    """Log each line once that the configuration ``source`` should have, and had not."""
+    """Log each membership change once, with the line to put in the file ``source``."""
     told = {group.name: group.line for group in book.filed.groups}
 
     def changed() -> None:
@@ -43,9 +43,12 @@ def tell_differences(book: Book, source: str, logger: Logger) -> None:
 
 
 class Finding:
-    """Asks one replica of each group in turn, and all of them where there is doubt.
+    """Polls one replica of each group for its members, in rotation.
 
-    :param clients: of every group, made with ``book``; whoever made them stops them.
+    If the membership seems out of date, all replicas of the group are queried at once.
+
+    :param clients: a client for every group, created with ``book``. The caller is
+        responsible for stopping them.
     """
 
     def __init__(
@@ -59,20 +62,22 @@ class Finding:
         self._timer: IDelayedCall | None = None
 
     def start(self) -> None:
-        """Ask everybody now, and go on asking."""
+        """Query all replicas now, then keep polling."""
         self._book.doubt = self._doubt
         self._timer = self._clock.callLater(MEMBERS_ASKED_SECONDS, self._take_turn, 0)
         for group in self._clients:
             self._doubt(group)
 
     def stop(self) -> None:
-        """Ask no more."""
+        """Stop polling."""
         timer, self._timer = self._timer, None
         if timer is not None and timer.active():
             timer.cancel()
 
     async def once(self) -> None:
-        """Ask everybody, also those whom the answers name, and wait for them."""
+        """Query all replicas, including newly discovered ones, and wait for the
+        replies.
+        """
         known = None
         while known != self._book.everyone.names:
             known = self._book.everyone.names
@@ -81,7 +86,7 @@ class Finding:
             )
 
     def _of(self, group: str) -> list[str]:
-        """Whom to ask: not those whose address is another's by now."""
+        """Return a group's known replicas, except any whose address was reassigned."""
         members = self._book.everyone.group(group).members
         return [
             one.name for one in members if self._book.name_at(one.address) == one.name
@@ -116,7 +121,7 @@ class Finding:
             )
             seats = msgspec.json.decode(answer, type=Seats)
         except (Refused, msgspec.MsgspecError):
-            return  # Away, not admitted yet, or of a release that has no such call.
+            return  # The replica is down, not admitted yet, or too old for this call.
         finally:
             self._asking.remove(name)
         self._book.learn(group, seats)

@@ -1,4 +1,4 @@
-"""Reach a group: find its leader, retry what is safe to retry, say what is known."""
+"""Sends calls to a group: finds its leader and retries where that is safe."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 
 class _Errand(msgspec.Struct):
-    """One call, however often it is sent; see :meth:`GroupClient.call`."""
+    """The parameters of one call across its retries; see :meth:`GroupClient.call`."""
 
     call: str
     args: Arguments
@@ -50,20 +50,19 @@ class _Errand(msgspec.Struct):
 
 
 class GroupClient:
-    """How one process (or one replica) calls another group.
+    """The client through which a process or replica calls a group.
 
-    Connections are made when they are first needed, prove the cluster's secret, and
-    are shared by all calls, which are pipelined on them.
+    Connections are opened on first use and authenticated with the cluster's secret. All
+    calls share them and are pipelined.
 
-    :ivar group: whom it calls.
-
-    :param cluster: the cluster's name, and
-    :param secrets: its secret (``b""`` without one), which both sides prove to know,
-        and any other that it has for now.
-    :param name: who calls, for the other side's log: a replica's name or a tool's.
-    :param request_timeout: seconds a call is tried for, unless it says otherwise.
-    :param purpose: what for (:class:`cartnet.replication.rpc.handshake.Identity`).
-    :param book: says who the members are by now; without one they never change.
+    :ivar group: the group to call.
+    :param cluster: the cluster's name.
+    :param secrets: the cluster's secret (``b""`` if there is none), followed by any
+        other secrets that are accepted during a rotation.
+    :param name: the name of the calling replica or tool, for the server's log.
+    :param request_timeout: the default number of seconds for which a call is retried.
+    :param purpose: see :class:`cartnet.replication.rpc.handshake.Identity`.
+    :param book: supplies membership changes. Without it the members are fixed.
     """
 
     def __init__(
@@ -85,14 +84,14 @@ class GroupClient:
             group, seams, dialler(seams, cluster, secrets, name, group, purpose), book
         )
         self._under_way = 0
-        # In the order in which they came; dicts, since sets have none.
+        # Dicts serve as ordered sets, so that stop() is deterministic.
         self._pauses: dict[Deferred[None], None] = {}
         self._watches: dict[Watch, None] = {}
         self._stopped = False
 
     @property
     def leader(self) -> str | None:
-        """The name of the member that is taken for the leader, if any."""
+        """The name of the member that is believed to lead, if any."""
         return self._members.leader
 
     def call(
@@ -106,18 +105,18 @@ class GroupClient:
         resend: bool,
         deadline: float | None = None,
     ) -> Deferred[msgspec.Raw]:
-        """Have the group's leader (any member, if ``stale``) do a call.
+        """Send a call to the group's leader, or to any member if ``stale`` is set.
 
-        While there is no leader the call is held, and sent again where it was
-        certainly not done; where that is unknown only if ``resend``: a read, or a
-        write with a ``key`` that the log remembers, or one that may be done twice.
+        The call waits while there is no leader, and is retried if it certainly did not
+        take effect. If its outcome is unknown, it is retried only with ``resend``. Set
+        that for reads, idempotent writes, and writes with an idempotency ``key``.
 
-        :param deadline: when to give up, by the injected clock; nothing is sent after
-            it, an answer under way is awaited ``ANSWER_GRACE_SECONDS`` longer.
-        :return: fires with the ``ok`` of the answer. Fails with :class:`Refused`: the
-            group's own refusal; ``unavailable`` if certainly nothing was done by the
-            deadline (or there was nothing to do but read), else ``timeout``;
-            ``overloaded`` if too many calls are under way.
+        :param deadline: when to stop retrying, on the injected clock. A request that is
+            already in flight gets another ``ANSWER_GRACE_SECONDS``.
+        :return: a Deferred that fires with the reply's ``ok`` value, or fails with
+            :class:`Refused`. The error is the group's own, or ``unavailable`` if the
+            call certainly had no effect, ``timeout`` if it may have had one, or
+            ``overloaded`` if too many calls are in flight.
         """
         if self._under_way >= CALLS_PER_GROUP_MAX:
             too_many = f"too many calls to {self.group.name} are under way"
@@ -129,8 +128,8 @@ class GroupClient:
         link = self._members.link(stale)
         if link is None or link.full or now >= deadline or self._stopped:
             return Deferred.fromCoroutine(self._insist(errand))
-        # Nearly always the first answer is good, and a coroutine would cost more than
-        # all the rest.
+        # Fast path: the first attempt nearly always succeeds, and a coroutine would
+        # cost more than the rest of the call.
         sent = self._send(errand, link, now)
         self._under_way += 1
         return sent.addBoth(self._first_answered, errand, link)
@@ -164,7 +163,10 @@ class GroupClient:
         link: Link | None = None,
         sent: Deferred[Reply] | None = None,
     ) -> msgspec.Raw:
-        """Send as often as it takes; ``sent`` is a first sending, by ``link``."""
+        """Retry the call until it succeeds, fails permanently or reaches its deadline.
+
+        :param sent: the result of a first attempt that was already made on ``link``.
+        """
         outcome = Outcome(
             self.group.name,
             resend=errand.resend,
@@ -200,7 +202,7 @@ class GroupClient:
             self._members.release()
 
     async def _link(self, stale: bool, deadline: float) -> Link | None:
-        """The link to send by, as soon as there is one; None at the deadline."""
+        """Wait for a link with spare capacity. Return None at the deadline."""
         members = self._members
         while not self._stopped and self._clock.seconds() < deadline:
             link = members.link(stale)
@@ -213,7 +215,7 @@ class GroupClient:
         return None
 
     async def _pause(self, seconds: float) -> None:
-        """Wait for about ``seconds``, or until this client is stopped."""
+        """Sleep for ``seconds`` with jitter, or until this client is stopped."""
         if self._stopped:
             return
         jittered = seconds * self._random.uniform(0.5, 1.5)
@@ -236,12 +238,12 @@ class GroupClient:
         session: str | None = None,
         timeout: float | None = None,
     ) -> msgspec.Raw:
-        """Have one member do a call, whether or not it leads; once, without a retry.
+        """Send a call to one member, whether or not it leads, without retrying.
 
-        :param timeout: seconds for connection and answer together.
-        :raises Refused: the member's own refusal; ``unavailable`` if it cannot be
-            reached; ``timeout`` if it did not answer.
-        :raises KeyError: if the group never had such a member.
+        :param timeout: total seconds allowed for connecting and for the reply.
+        :raises Refused: the member's own error; ``unavailable`` if it cannot be
+            reached; ``timeout`` if it did not reply.
+        :raises KeyError: the group never had a member of this name.
         """
         link = self._members.link_to(name)
         seconds = self._request_timeout if timeout is None else timeout
@@ -271,15 +273,16 @@ class GroupClient:
         session: str | None = None,
         on_end: Callable[[Refused], None] | None = None,
     ) -> Watch:
-        """Follow a feed for ever, from whichever member serves it.
+        """Subscribe to a feed, failing over between members until the watch is stopped.
 
-        :param resume: the arguments to go on with, asked at every new source.
-        :param on_event: is handed each event.
-        :param on_state: is told True at a source's first event and False when it is
-            lost; by default nobody is.
-        :param session: whose feed it is, where it is a user's.
-        :param on_end: is told that the session is none, or none any more, which ends
-            the watch; by default nobody is.
+        :param resume: returns the arguments to resume with; called on each
+            subscription.
+        :param on_event: called with each event.
+        :param on_state: called with True at the first event from a member, and with
+            False when that member is lost.
+        :param session: the session token, for a feed that belongs to a user.
+        :param on_end: called if the session is invalid or has ended, which stops the
+            watch.
         """
         watch = Watch(
             self._members,
@@ -296,10 +299,10 @@ class GroupClient:
         return watch
 
     def stop(self) -> None:
-        """Close all connections and end all watches.
+        """Close all connections and stop all watches.
 
-        Calls under way fail as if their deadline had come; nothing may be called
-        after.
+        Calls in flight fail as if their deadline had passed. The client must not be
+        used afterwards.
         """
         self._stopped = True
         for watch in self._watches:

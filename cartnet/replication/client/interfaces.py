@@ -1,4 +1,4 @@
-"""How calls reach a group, whoever answers them: its replicas, or this process."""
+"""Interfaces for calling a group, whether its replicas or this process serve it."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ if TYPE_CHECKING:
 
 
 class Following(Protocol):
-    """A feed that is followed until it is stopped."""
+    """A running subscription to a feed."""
 
     def stop(self) -> None: ...
 
     def leave(self) -> None:
-        """Look for another source, if there is one."""
+        """Resubscribe at another member, if there is one."""
 
 
 class Client(Protocol):
-    """As :class:`cartnet.replication.client.group.GroupClient` has it."""
+    """The interface of :class:`cartnet.replication.client.group.GroupClient`."""
 
     @property
     def group(self) -> Group: ...
@@ -56,21 +56,21 @@ class Client(Protocol):
 
 
 class GroupCalls(Protocol):
-    """A group as a supervisor reaches it: its leader, or each of its members."""
+    """The calls that a supervisor makes to a group's leader or to single members."""
 
     def call(
         self, call: str, args: dict[str, Any], /, *, resend: bool
     ) -> Awaitable[msgspec.Raw]:
-        """Ask the group's leader, wherever it is."""
+        """Send a call to the group's current leader."""
 
     async def call_member(
         self, name: str, call: str, args: dict[str, Any], /, *, timeout: float
     ) -> msgspec.Raw:
-        """Ask one member, whatever its role; ``timeout`` is in seconds.
+        """Send a call to one member, whatever its role. ``timeout`` is in seconds.
 
-        Refused: ``unavailable`` where it cannot be reached, ``timeout`` where it does
-        not answer.
+        :raises Refused: ``unavailable`` if the member cannot be reached, or ``timeout``
+            if it does not reply.
         """
 
     def stop(self) -> None:
-        """Close its connections; nothing is asked after."""
+        """Close the connections. No calls may follow."""

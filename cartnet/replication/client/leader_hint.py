@@ -1,4 +1,4 @@
-"""Who leads a group, as far as its members' words go."""
+"""Tracks which member leads a group, based on what the members report."""
 
 from __future__ import annotations
 
@@ -6,13 +6,14 @@ from cartnet.base.limits import LEADER_SEARCH_SECONDS_MAX, LEADER_SEARCH_SECONDS
 
 
 class Belief:
-    """The member that a client takes for the leader.
+    """The member that a client believes to be the leader.
 
-    A member's own word counts, and of two words the one of the higher term. Another
-    member's word ("ask that one") counts until the named member has denied it.
+    A member's claim to lead is accepted, and the higher term wins a conflict. A
+    redirect from another member is accepted until the named member denies that it
+    leads.
 
     :ivar leader: the believed leader's name, or None.
-    :ivar term: the term of the last claim that was believed.
+    :ivar term: the term of the last accepted claim.
     """
 
     def __init__(self) -> None:
@@ -21,33 +22,33 @@ class Belief:
         self._denied_at: dict[str, float] = {}
 
     def claims(self, name: str, term: int | None, now: float) -> None:
-        """``name`` says that it leads; in which term a hello does not say."""
+        """Record that ``name`` claims to lead. A claim in a handshake has no term."""
         if self._has_denied(name, now - LEADER_SEARCH_SECONDS_MIN):
-            # It leads but does not serve yet: ask again in the next round, not at once.
+            # It leads but cannot serve yet, so wait for the next search round.
             return
         if term is None:
             if self.leader is None:
                 self.leader = name
         elif self.leader is None or term >= self.term:
-            # Without a leader a lower term is taken too: a group can have been
-            # founded anew, and an ex-leader's word is soon overruled.
+            # With no known leader, accept a lower term too: the group may have been
+            # bootstrapped again, and a stale claim is soon corrected.
             self.term = term
             self.leader = name
 
     def denies(self, name: str, named: str | None, now: float) -> None:
-        """``name`` says that it does not lead, but that ``named`` does, if anyone."""
+        """Record that ``name`` does not lead, and whom it redirects to."""
         self._denied_at[name] = now
         if self.leader is not None and self.leader != name:
             return
         if named is None or self._has_denied(named, now - LEADER_SEARCH_SECONDS_MAX):
-            # Two members that name each other would have a call run to and fro between
-            # them as fast as the network goes.
+            # If two members redirected to each other, a call would bounce between them
+            # as fast as the network allows.
             self.leader = None
         else:
             self.leader = named
 
     def lost(self, name: str) -> None:
-        """``name`` cannot be reached any longer, or not at all."""
+        """Record that ``name`` is unreachable."""
         if self.leader == name:
             self.leader = None
 

@@ -1,4 +1,4 @@
-"""One proven connection to one member: dialled when wanted, shared by all calls."""
+"""An authenticated connection to one member, opened on demand and shared."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ if TYPE_CHECKING:
 
 
 class LinkLostError(Exception):
-    """The connection ended: whether what was sent has been done is unknown."""
+    """The connection ended, so the outcome of the request is unknown."""
 
 
 class UnansweredError(Exception):
-    """No answer came in time: whether what was sent has been done is unknown."""
+    """No reply arrived in time, so the outcome of the request is unknown."""
 
 
 class Attempt(msgspec.Struct):
-    """One sending of one call."""
+    """One request that was sent and awaits its reply."""
 
     answer: Deferred[Reply]
     sent_at: float
@@ -39,25 +39,25 @@ class Attempt(msgspec.Struct):
 
 
 class LinkOwner(Protocol):
-    """Who hears of a link's fate."""
+    """The callbacks through which a link reports changes of its state."""
 
     def link_proven(self, link: Link, leads: bool) -> None:
-        """The member has proved itself, and says whether it leads."""
+        """Handle a completed handshake. ``leads`` is the member's claim to lead."""
 
     def link_lost(self, link: Link) -> None:
-        """The connection ended, or could not be made."""
+        """Handle a connection that ended or could not be made."""
 
     def watch_time(self) -> None:
-        """Something is under way that has a deadline."""
+        """Make sure that the timer which enforces deadlines is running."""
 
 
 class Link:
-    """The connection to one member, as it comes and goes.
+    """The connection to one member. The link outlives each single connection.
 
-    :ivar attempts: what was sent and is unanswered, by request id.
-    :ivar feeds: who takes the events of which request.
-    :ivar heard_at: when the member last said anything.
-    :ivar probed_at: when it was asked for a heartbeat that it still owes, or None.
+    :ivar attempts: the requests that await a reply, by request id.
+    :ivar feeds: the callbacks of watches and probes, by request id.
+    :ivar last_received_at: when the member last sent a line.
+    :ivar probed_at: when the outstanding heartbeat probe was sent, or None.
     """
 
     def __init__(
@@ -85,7 +85,7 @@ class Link:
 
     @property
     def speaks(self) -> int:
-        """The newest version that the member does."""
+        """The newest format version that the member supports."""
         assert self._connection is not None
         return self._connection.peer.speaks
 
@@ -94,7 +94,7 @@ class Link:
         return len(self.attempts) >= CALLS_PER_LINK_MAX
 
     def connect(self) -> None:
-        """Dial, unless connected or under way; the owner hears how it went."""
+        """Connect if necessary, and report the result to the owner."""
         if self._stopped or self._connection or self._dialing is not None:
             return
         self._dialing = dialing = self._dial(self.member, self._line, self._closed)
@@ -112,17 +112,17 @@ class Link:
         self._owner.link_proven(self, connection.peer.leads)
 
     def _failed(self, failure: Failure) -> None:
-        # Refused, unreachable, or not whom we took it for: the dialler has logged what
-        # is worth a line, and the search for a leader tries again.
+        # The member refused, is unreachable, or has the wrong identity. The dialer has
+        # logged anything of interest, and the leader search will try again.
         self._dialing = None
         self._owner.link_lost(self)
 
     def send(
         self, request_id: int, line: bytes, now: float, expires_at: float, resend: bool
     ) -> Deferred[Reply]:
-        """Send a request; fire with its reply.
+        """Send a request, and return a Deferred that fires with its reply.
 
-        Fails with :class:`LinkLostError` or :class:`UnansweredError`.
+        The Deferred fails with :class:`LinkLostError` or :class:`UnansweredError`.
         """
         assert self._connection is not None
         assert request_id not in self.attempts
@@ -133,7 +133,7 @@ class Link:
         return answer
 
     def say(self, line: bytes) -> None:
-        """Send a line whose answer nobody waits for, if there is a connection."""
+        """Send a line without awaiting a reply. Do nothing if disconnected."""
         if self._connection is not None:
             self._connection.send(line)
 
@@ -142,12 +142,13 @@ class Link:
         try:
             reply = decode_reply(line)
         except BadReply:
-            # What it answered to cannot be told: all that is under way is unknown.
+            # The line matches no request, so every outcome in flight is now unknown.
             self.drop()
             return
         request_id = reply.id
         if request_id is None:
-            # Some line of ours it could not read: that has no answer, ever.
+            # The member could not parse one of our requests, which will never get a
+            # reply.
             self.drop()
             return
         if not isinstance(request_id, int):
@@ -161,18 +162,18 @@ class Link:
             attempt.answer.callback(reply)
 
     def abandon(self, request_id: int, error: Exception) -> None:
-        """Wait no longer for an answer; a late one is ignored."""
+        """Fail a request with ``error``, and ignore any late reply."""
         self.attempts.pop(request_id).answer.errback(error)
 
     def drop(self) -> None:
-        """Abort the connection: the member hangs, or is not needed any longer."""
+        """Abort the connection, because the member hangs or is no longer needed."""
         if self._connection is not None:
             connection, self._connection = self._connection, None
             connection.abort()
             self._lost()
 
     def stop(self) -> None:
-        """Drop the connection for good."""
+        """Drop the connection and never reconnect."""
         self._stopped = True
         if self._dialing is not None:
             self._dialing.cancel()
@@ -187,7 +188,7 @@ class Link:
         self.probed_at = None
         attempts, self.attempts = self.attempts, {}
         feeds, self.feeds = self.feeds, {}
-        # The owner first: who tries again at once must not find this link believed in.
+        # Notify the owner first, so that an immediate retry does not pick this link.
         self._owner.link_lost(self)
         for attempt in attempts.values():
             attempt.answer.errback(LinkLostError(self.name))

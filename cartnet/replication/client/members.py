@@ -1,4 +1,4 @@
-"""A group's members as a client sees them: links, the search for the leader, time."""
+"""A client's links to a group's members, with leader search and deadlines."""
 
 from __future__ import annotations
 
@@ -32,17 +32,17 @@ if TYPE_CHECKING:
 
 
 class Pulse(msgspec.Struct):
-    """As much of a ``heartbeat`` call's answer as tells who leads."""
+    """The fields of a ``heartbeat`` response that show whether a member leads."""
 
     term: int
     role: str
 
 
 class Waiter:
-    """A call that cannot be sent yet.
+    """A call that is waiting for a usable link.
 
-    :ivar ready: fires with True when it is worth another look, with False when the
-        deadline has passed or the member cannot be reached.
+    :ivar ready: fires with True when the caller should check again, and with False when
+        the deadline has passed or the member cannot be reached.
     """
 
     __slots__ = ("deadline", "ready")
@@ -53,10 +53,10 @@ class Waiter:
 
 
 class Members:
-    """Keeps a link to each member that is used, and finds the one that leads.
+    """Keeps a link to each member of a group, and finds the leader.
 
-    :ivar ids: the request ids of this group, used by everyone who sends.
-    :ivar links: to the members as they are known now, by name.
+    :ivar ids: the source of request ids, shared by all calls and watches.
+    :ivar links: the links to the current members, by name.
     """
 
     def __init__(
@@ -67,12 +67,12 @@ class Members:
         self._clock = seams.clock
         self._random = seams.random
         self._belief = Belief()
-        # In preference order: the smallest address leads when everyone is well.
+        # In order of preference: in a healthy group the smallest address leads.
         self.links = {
             name: Link(group.member(name), dial, seams.clock, self)
             for name in group.preference
         }
-        # With those that are no members any more, or not yet.
+        # Also includes replicas that are no longer, or not yet, members.
         self._known = dict(self.links)
         self._leaving: list[Link] = []
         self._dial = dial
@@ -94,11 +94,11 @@ class Members:
 
     @property
     def leader(self) -> str | None:
-        """The member that is taken for the leader."""
+        """The member that is believed to lead."""
         return self._belief.leader
 
     def link(self, stale: bool) -> Link | None:
-        """The proven link that a call goes by: the leader's, or for stale reads any."""
+        """Return the leader's link if connected. With ``stale``, return any."""
         leader = self._belief.leader
         if leader is not None:
             link = self._known[leader]
@@ -111,13 +111,13 @@ class Members:
         return None
 
     def link_to(self, name: str) -> Link:
-        """The link to a replica, be it a member or not.
+        """Return the link to a replica, even if it is not a member now.
 
-        :raises KeyError: if none of that name was ever heard of.
+        :raises KeyError: no replica of this name is known.
         """
         return self._known[name]
 
-    # --- Members that change -----------------------------------------------------
+    # --- membership changes ------------------------------------------------------
 
     def _renew(self, book: Book) -> None:
         group = book.topology.group(self._group.name)
@@ -129,21 +129,22 @@ class Members:
             if member.name not in self._known:
                 self._known[member.name] = Link(member, self._dial, self._clock, self)
             self._known[member.name].member = member
-        # Learners last: they may have nothing to read yet.
+        # Learners come last, because they may have no data yet.
         names = sorted(group.preference, key=lambda name: name in group.learners)
         self._leaving += [one for one in self.links.values() if one.name not in names]
         self.links = {name: self._known[name] for name in names}
         if self._leaving:
             self.watch_time()
         if seats.epoch > (former.epoch if former else 0):
-            # Whoever was taken for the leader may be of the majority that was given up.
+            # The group was recovered, and the known leader may belong to the old
+            # majority.
             self._belief = Belief()
             if former is not None:
                 for link in list(self._known.values()):
                     link.drop()
 
     def _let_go(self) -> None:
-        """Close the links to removed members once they owe nothing: feeds move on."""
+        """Close the idle links to removed members. Their watches then fail over."""
         for link in list(self._leaving):
             if not link.attempts:
                 self._leaving.remove(link)
@@ -153,10 +154,10 @@ class Members:
         if self._book is not None:
             self._book.doubt(self._group.name)
 
-    # --- Waiting -----------------------------------------------------------------
+    # --- waiting for a link ------------------------------------------------------
 
     def reach(self, stale: bool, deadline: float) -> Deferred[bool]:
-        """Fire with True once :meth:`link` has one, with False at the deadline."""
+        """Fire with True once :meth:`link` returns a link, or False at the deadline."""
         waiter = Waiter(deadline)
         (self._for_any if stale else self._for_leader).append(waiter)
         if self._stopped:
@@ -168,7 +169,7 @@ class Members:
         return waiter.ready
 
     def reach_member(self, link: Link, deadline: float) -> Deferred[bool]:
-        """Fire with True once ``link`` is connected, with False if it cannot be."""
+        """Fire with True once ``link`` is connected, or False if connecting fails."""
         waiter = Waiter(deadline)
         if link.connected or self._stopped:
             waiter.ready.callback(link.connected)
@@ -179,17 +180,17 @@ class Members:
         return waiter.ready
 
     def reach_slot(self, deadline: float) -> Deferred[bool]:
-        """Fire with True when a full link may have room, False at the deadline."""
+        """Fire with True when a full link may have room, or False at the deadline."""
         waiter = Waiter(deadline)
         self._for_slot.append(waiter)
         self.watch_time()
         return waiter.ready
 
     def release(self) -> None:
-        """A call has ended: another one may take its place on the link.
+        """Wake one call that is waiting for room, because another call has ended.
 
-        Whoever is told may end at once as well: that is counted, and the next one told
-        when this one is through, since a hundred nested would be too deep.
+        The woken call may end at once and re-enter this method. Such releases are
+        counted and handled in a loop, because recursion could overflow the stack.
         """
         if not self._for_slot:
             return
@@ -228,11 +229,11 @@ class Members:
             if overdue:
                 waiting[:] = [waiter for waiter in waiting if waiter.deadline > now]
                 late += overdue
-        # Told last: they may come straight back and wait for something else.
+        # Notify last, because a callback may add a new waiter to these lists.
         for waiter in late:
             waiter.ready.callback(False)
 
-    # --- What links say ----------------------------------------------------------
+    # --- link events -------------------------------------------------------------
 
     def link_proven(self, link: Link, leads: bool) -> None:
         if leads and link.name in self._group.voters:
@@ -247,7 +248,7 @@ class Members:
             waiter.ready.callback(False)
 
     def denied(self, name: str, leader_address: object) -> None:
-        """``name`` answered ``not_leader``, with the leader's address if it knows."""
+        """Handle a ``not_leader`` reply from ``name``, which may name the leader."""
         named = None
         for member in self._group.members:
             if leader_address in (member.address, member.name):
@@ -256,10 +257,10 @@ class Members:
         if leader_address and named is None:
             self._doubt()
 
-    # --- The search for a leader -------------------------------------------------
+    # --- leader search -----------------------------------------------------------
 
     def _round(self) -> None:
-        """Ask every voter whether it leads; a hung one holds nobody up."""
+        """Probe all voters in parallel, so that a hung one delays nothing."""
         self._search = None
         waiting = self._for_leader or (self._for_any and self.link(True) is None)
         if not waiting or self._stopped:
@@ -289,20 +290,20 @@ class Members:
         del link.feeds[request_id]
         link.probed_at = None
         if reply.ok is None:
-            return  # Not fit to answer at the moment, hence not to lead.
+            return  # A member that cannot serve a heartbeat cannot be the leader.
         pulse = msgspec.json.decode(reply.ok, type=Pulse)
         now = self._clock.seconds()
-        # A learner that leads does so from before a recovery, or the book is behind.
+        # Ignore a learner's claim: it predates a recovery, or our membership is stale.
         if pulse.role == "leader" and link.name not in self._group.learners:
             self._belief.claims(link.name, pulse.term, now)
             self._wake()
         elif self._belief.leader == link.name:
             self._belief.denies(link.name, None, now)
 
-    # --- Time --------------------------------------------------------------------
+    # --- deadlines ---------------------------------------------------------------
 
     def watch_time(self) -> None:
-        """See to it that what is under way is held against its deadlines."""
+        """Start the timer that enforces deadlines, unless it is running."""
         if self._sweeping is None and not self._stopped:
             self._swept_at = self._clock.seconds()
             self._sweeping = self._clock.callLater(SWEEP_SECONDS, self._sweep)
@@ -310,7 +311,7 @@ class Members:
     def _sweep(self) -> None:
         self._sweeping = None
         now = self._clock.seconds()
-        # When this process itself was held, answers may lie unread in its sockets.
+        # If this process stalled, replies may be waiting unread in its sockets.
         held = now - self._swept_at > SWEEP_SECONDS + PROBE_SECONDS
         self._expire(now)
         self._release_all()
@@ -345,7 +346,7 @@ class Members:
                 self._probe(link)
 
     def stop(self) -> None:
-        """Drop every connection; whoever waits hears that there is none."""
+        """Drop every connection, and fire all waiters with False."""
         self._stopped = True
         for timer in (self._search, self._sweeping):
             if timer is not None and timer.active():

@@ -1,4 +1,4 @@
-"""What the refusals of one call's sendings add up to (S10, honest)."""
+"""Decides whether to retry a call, and which error describes its outcome (S10)."""
 
 from __future__ import annotations
 
@@ -7,37 +7,38 @@ import enum
 from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
 
 PASSING = frozenset({"not_leader", "unavailable"})
-"""Not done, and worth another try."""
+"""Codes which mean that the call had no effect and can be retried."""
 
 BEFORE_THE_LOG = frozenset(
     {"unauthenticated", "forbidden", "overloaded", "rate_limited"}
 )
-"""Said of a sending, not of the key: an earlier one may have been done all the same."""
+"""Codes raised before the idempotency key is looked up. An earlier attempt with the
+same key may still have taken effect.
+"""
 
 ENDED = frozenset({"unauthenticated", "forbidden"})
-"""Of those, what another try would not change."""
+"""The codes in ``BEFORE_THE_LOG`` that a retry would not change."""
 
 
 class Next(enum.Enum):
-    """What a call does after a refusal."""
+    """The next step after a failed attempt."""
 
     RAISE = enum.auto()
     SEEK = enum.auto()
-    """Try again as soon as there is a leader."""
+    """Retry as soon as a leader is known."""
     PAUSE = enum.auto()
-    """Try again after a pause: the leader itself refused for now."""
+    """Retry after a delay, because the leader itself reported a temporary error."""
 
 
 class Outcome:
-    """What is known of one call so far.
+    """Accumulates the results of one call's failed attempts.
 
-    :ivar unknown: whether an earlier sending may have been done.
-
+    :ivar unknown: whether an earlier attempt may have taken effect.
     :param group: the group's name, for messages.
-    :param resend: whether doing the call twice is as good as doing it once.
-    :param keyed: whether that is because the log remembers its key: a refusal that
-        was not the log's then says nothing about an earlier sending.
-    :param reads: whether it changes nothing: then nothing can have been done.
+    :param resend: whether the call is idempotent.
+    :param keyed: whether it is idempotent because of an idempotency key. An error
+        raised before the key is looked up then reveals nothing about earlier attempts.
+    :param reads: whether the call is read-only, and so never has an effect.
     """
 
     def __init__(
@@ -51,12 +52,12 @@ class Outcome:
         self._last: Refused | None = None
 
     def lost(self) -> Next:
-        """A sending was cut off or went unanswered for too long."""
+        """Record an attempt whose connection was lost or whose reply timed out."""
         self.unknown = not self._reads
         return Next.SEEK if self._resend else Next.RAISE
 
     def refused(self, refused: Refused) -> Next:
-        """A sending was answered with an error."""
+        """Record an attempt that got an error reply."""
         code = refused.code
         if code in PASSING:
             if code == "unavailable":
@@ -73,7 +74,7 @@ class Outcome:
         return Next.RAISE
 
     def error(self) -> Refused:
-        """What the caller is told when there is no further try."""
+        """Return the error to report when no further attempt will be made."""
         if self.unknown:
             then = "; asking again with the same key finds out" if self._keyed else ""
             return Refused(

@@ -1,4 +1,4 @@
-"""A feed that survives its sources: it goes on at another member where one ends."""
+"""A subscription to a feed that fails over to another member when one is lost."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ Arguments = msgspec.Struct | dict[str, Any] | msgspec.Raw | None
 
 @dataclass(frozen=True)
 class Feed:
-    """What is followed.
+    """The request that subscribes to a feed.
 
-    :ivar resume: gives the arguments to go on with, asked at every new source.
-    :ivar session: whose feed it is, where it is a user's.
+    :ivar resume: returns the arguments to resume with; called on each subscription.
+    :ivar session: the session token, for a feed that belongs to a user.
     """
 
     call: str
@@ -46,14 +46,12 @@ class Feed:
 
 
 class Watch:
-    """One feed, followed at one member after the other until it is stopped.
+    """Follows one feed, moving from member to member until it is stopped.
 
-    A user's feed also ends with the session: that it is none any more holds for all.
+    Any member can serve a feed. They are tried in random order, to spread the load. A
+    user's feed stops when the session ends, because every member would reject it.
 
-    :ivar stopped: nothing more will come of it.
-
-    Any member serves it. Which one comes first is drawn, so that the watchers of a
-    cluster spread over its members.
+    :ivar stopped: no more callbacks will be made.
     """
 
     def __init__(
@@ -83,8 +81,7 @@ class Watch:
         self.stopped = False
 
     def start(self) -> None:
-        """Look for a source; :class:`~cartnet.replication.client.group.GroupClient`
-        calls it."""
+        """Connect to the next member and subscribe there."""
         if {*self._links} != {*self._members.links.values()}:
             self._links = list(self._members.links.values())
             self._random.shuffle(self._links)
@@ -117,7 +114,7 @@ class Watch:
                 self._refused(reply.error)
             return
         if reply.event is None:
-            return  # The source has taken the watch on.
+            return  # The member has acknowledged the subscription.
         assert self._timer is not None
         self._timer.reset(FEED_SILENCE_SECONDS_MAX)
         self._pause = RETRY_SECONDS_MIN
@@ -132,7 +129,7 @@ class Watch:
             self._on_end(refused)
 
     def leave(self) -> None:
-        """Go on at another member: this one is silent, or no good source."""
+        """Resubscribe at another member, because this one is silent or unsuitable."""
         if self._link is not None:
             self._cancel()
             self._lost()
@@ -159,8 +156,7 @@ class Watch:
         self._start_later()
 
     def _start_later(self) -> None:
-        # Not at once: a member that refuses, or a group that is down, would be asked
-        # as fast as the network goes.
+        # Back off, so that a refusing member or a stopped group is not flooded.
         self._timer = self._clock.callLater(self._pause, self.start)
         self._pause = min(2 * self._pause, RETRY_SECONDS_MAX)
 
@@ -170,7 +166,7 @@ class Watch:
         self._timer = None
 
     def stop(self) -> None:
-        """End the feed; nothing is called after."""
+        """Stop the watch. No callback is made afterwards."""
         if self.stopped:
             return
         self.stopped = True

@@ -1,4 +1,4 @@
-"""A group's tables as they were at one moment, told part by part: for a backup."""
+"""Serves a consistent copy of a group's tables, in parts, to a backup."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ if TYPE_CHECKING:
 
 
 class Taken(msgspec.Struct, frozen=True):
-    """A copy of a group's tables.
+    """Describes a finished copy of a group's tables.
 
-    :ivar index: of the last entry that they have.
-    :ivar version: that they have.
+    :ivar index: the last log index that the copy includes.
+    :ivar version: the format version of the tables.
     """
 
     index: int
@@ -32,21 +32,20 @@ class Taken(msgspec.Struct, frozen=True):
 
 
 class Copy(msgspec.Struct, frozen=True):
-    """What has become of a copy; ``taken`` is null while it is made."""
+    """The state of a copy. ``taken`` is null until the copy is ready."""
 
     copy: str
     taken: Taken | None
 
 
 class Rows(msgspec.Struct, frozen=True):
-    """A part of the tables, as :class:`~cartnet.replication.storage.snapshot.Snapshot`
-    has it."""
+    """One part of a :class:`~cartnet.replication.storage.snapshot.Snapshot`."""
 
     rows: msgspec.Raw
 
 
 class Copies:
-    """One replica's: one at a time, for as long as somebody reads it."""
+    """Holds at most one copy of a replica's tables, and discards it when idle."""
 
     def __init__(self, storage: Storage, clock: IReactorTime) -> None:
         self._storage = storage
@@ -57,15 +56,15 @@ class Copies:
         self._forgetting: IDelayedCall | None = None
 
     def take(self, copy: str) -> Copy:
-        """Begin a copy, or say how far it is.
+        """Start a copy, or report the state of the one already started.
 
-        :param copy: what its reader calls it.
+        :param copy: the id that the reader chose for the copy.
         """
         if copy != self._copy:
             if self._copy:
                 raise Refused("unavailable", "another copy is being read here")
             self._copy = copy
-            # What the tables lack is in memory, and in the log.
+            # Flush first: recent changes are only in memory and in the log.
             taking: Deferred[Snapshot] = self._storage.flush().addCallback(
                 lambda _: self._storage.snapshot()
             )
@@ -84,20 +83,20 @@ class Copies:
         return Copy(copy, taken)
 
     def read(self, copy: str, part: int) -> Rows:
-        """Return a part of a copy.
+        """Return one part of a copy.
 
-        :raises Refused: ``not_found``: it is over, or somewhere else.
+        :raises Refused: ``not_found`` if the copy has expired or is on another replica.
         """
         snapshot = self._snapshot
         if copy != self._copy or snapshot is None or part >= snapshot.parts:
             raise Refused("not_found", "there is no such copy here: begin anew")
-        # The last part may have to be sent again.
+        # Keep the copy briefly after the last part, in case that read is retried.
         is_last = part == snapshot.parts - 1
         self._rest(COPY_DONE_SECONDS if is_last else COPY_IDLE_SECONDS_MAX)
         return Rows(msgspec.Raw(snapshot.part(part)))
 
     def stop(self) -> None:
-        """Forget the copy."""
+        """Discard the current copy."""
         self._copy = ""
         self._failure = None
         if self._snapshot is not None:
@@ -118,7 +117,7 @@ class Copies:
             self._failure = failure
 
     def _rest(self, seconds: float = COPY_IDLE_SECONDS_MAX) -> None:
-        """Keep the copy for so long without a reader."""
+        """Discard the copy after ``seconds``, unless it is read again."""
         if self._forgetting is not None:
             self._forgetting.cancel()
         self._forgetting = self._clock.callLater(seconds, self._forget)

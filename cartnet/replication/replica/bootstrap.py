@@ -1,37 +1,39 @@
-"""Whose files count: how a new group forms, and how a lost file is noticed.
+"""Bootstraps a new group, and detects database files that were lost or rolled back.
 
-A replica whose file is empty may have forgotten votes and acknowledgements, so it must
-not vote. It may where every other member's file is new as well: then there is nothing
-that could have been forgotten. The file ids of that meeting, the founders, are kept by
-each; a founder that missed the meeting takes them from another.
+Every database file has a random id. A replica with an empty file may have forgotten
+votes and acknowledgements, so it must not vote. The exception is bootstrap: if every
+member's file is new, nothing can have been forgotten. Each member then stores the ids
+of all these *admitted* files (``founders`` in messages and on disk). A member that
+missed the decision copies them from another.
 
-A file may be lost while the members still meet: then one goes by the lost file, another
-by the new one. So each says which files it has met, and a replica founds a group only
-of files that all say they have met. Founding needs the word of all: where all say that
-they have met the new file, none has founded with the lost one, and none will, but on
-the lost disk itself. This takes four rules:
+A file can be lost during bootstrap, so that one member has seen the old id and another
+the new one. Each member therefore announces the ids that it has seen, and a replica
+bootstraps only when all members announce the same ids. If all have seen the new file,
+then nobody has bootstrapped with the lost one or ever will, except on the lost disk
+itself. This relies on four rules:
 
-- A replica learns of a member's files in the order in which the member used them: it
-  believes answers to its own dials, of which one is under way at a time. A file that
-  was replaced must not be put back before the group has formed.
-- Who has decided repeats what it had met then, until the founders are on its disk.
-- Founders are said only from the disk.
-- Who does not know the founders takes no messages of Raft: it has nothing to forget.
+- A replica learns a member's file ids in the order in which the member used them. It
+  trusts only the replies to its own connections, which it makes one at a time. (A
+  replaced file must not be put back before the group has formed.)
+- A replica that has decided keeps announcing the ids that it had seen at that point,
+  until the admitted ids are on its disk.
+- Admitted ids are announced only once they are on disk.
+- A replica ignores Raft messages until it knows the admitted ids, so that it has
+  nothing to forget.
 
-A replica that meets founders among which its own file is not is an amnesiac: it is
-sent the log like all others, but does not vote, campaign or count until an entry of
-the log, committed without it, has put its new file in the place of the lost one.
+A replica whose file is not admitted still receives the log. It does not vote, campaign
+or count towards a majority until a log entry, committed without it, admits the new file
+in place of the lost one.
 
-So is a replica whose file is an older copy of what it was: it has forgotten as much.
-Every start on a file is counted there, and has a random number; whoever meets a member
-keeps both on its own disk, before anything that it says relies on that member. A start
-that has been met before, with another number, is one on an old copy. A copy of a file
-that was replaced begins anew as soon as it hears of that from the log, and never counts
-again under its id.
+An old copy of an admitted file is just as dangerous. To detect one, each file counts
+its starts, and each start (incarnation) has a random id. Peers store both on disk
+before they rely on the member. A start count that was seen before with another id
+reveals an old copy. A copy of a file that has since been replaced is discarded as soon
+as the log shows the replacement, and its id is never admitted again.
 
-Once a group has changed its members, those that a configuration names may be any few of
-them. A replica that knows of such a change only joins: it founds nothing, and does not
-say whom it has met, so that nobody founds with it.
+After a membership change, the configuration file may list any subset of the members. A
+replica that knows of such a change can only join. It never bootstraps, and announces no
+file ids, so that nobody can bootstrap with it.
 """
 
 from __future__ import annotations
@@ -46,12 +48,12 @@ if TYPE_CHECKING:
 
 
 class Formation:
-    """What one replica knows of the files of its group.
+    """One replica's knowledge of which database files in its group are admitted.
 
-    :ivar founders: the file ids that count, by name; empty before the group formed.
-    :ivar lives: those of the other members that were met last, with files that count.
-    :ivar voters: those of the latest roster.
-    :ivar epoch: which recovery of the group the founders are of; 0 for none.
+    :ivar founders: the admitted file ids by replica name; empty before bootstrap.
+    :ivar incarnations: the latest known incarnation of each admitted peer.
+    :ivar voters: the voters of the latest cluster configuration.
+    :ivar epoch: the restore or recovery that ``founders`` belongs to; 0 for none.
     """
 
     def __init__(
@@ -64,9 +66,9 @@ class Formation:
         epoch: int = 0,
         joins: int | None = None,
     ) -> None:
-        """
-        :param members: as the configuration names them.
-        :param joins: it only joins a group, of at least this epoch.
+        """:param members: the names in the configuration file.
+        :param join_epoch: if set, never bootstrap, and only join a group whose epoch is
+            at least this.
         """
         assert name in members
         self.voters = members
@@ -85,13 +87,13 @@ class Formation:
         self._files: dict[str, str] = {}
 
     def met(self, identity: Identity, *, answered: bool) -> bool:
-        """A member has proved itself, and said what its file is.
+        """Record the identity that a member presented in a completed handshake.
 
-        :param answered: it answered this replica's own dial. Dials to a member come one
-            after another, so this is the life that answered last, or a later one. The
-            proof of one that dialled this replica may be late: it counts only for the
-            life that answered last.
-        :return: whether it had another file before, as far as this replica has seen.
+        :param is_outbound: this replica made the connection. Outbound connections to a
+            member are sequential, so they show its incarnations in order. An inbound
+            handshake may arrive late, so it is used only if it comes from the
+            incarnation that the last outbound one reached.
+        :return: whether the member's file id differs from the one seen before.
         """
         self._met[identity.replica] = identity
         self._lost.discard(identity.replica)
@@ -108,29 +110,30 @@ class Formation:
         known = self._answers.get(identity.replica)
         if known is None or known.life != identity.life:
             return answered
-        # Two dials at one time: what was said first may be proven last.
+        # Two concurrent handshakes can complete out of order, so keep the newer
+        # content.
         return bool(identity.founders) or len(identity.met) >= len(known.met)
 
     def lost(self, member: str) -> None:
-        """This replica's connection to a member is gone.
+        """Record that the outbound connection to a member was lost.
 
-        What it said of its file holds until its next hello: its messages may still
-        come, by the connection that it has made.
+        Its identity is kept until the next handshake, because its messages may still
+        arrive on the inbound connection.
         """
         self._lost.add(member)
 
     def speaks(self, member: str) -> int | None:
-        """The newest version that a member speaks, None while it is not connected."""
+        """Return a member's newest format version, or None if disconnected."""
         identity = self._met.get(member)
         return None if identity is None or member in self._lost else identity.speaks
 
     @property
     def admitted(self) -> bool:
-        """Whether this replica's own file counts."""
+        """Whether this replica's own file is admitted."""
         return self.founders.get(self._name) == self.file_id
 
     def counts(self, member: str) -> bool:
-        """Whether a member that was met has the file that counts, as far as known."""
+        """Return whether a member's file is admitted, as far as this replica knows."""
         identity = self._met.get(member)
         if not self.founders:
             return True
@@ -144,12 +147,12 @@ class Formation:
         return life is not None and known is not None and life.precedes(known)
 
     def knows_newer(self, identity: Identity) -> bool:
-        """Whether a member has met a newer file of this replica than it has."""
+        """Return whether a member has seen a later incarnation of this replica."""
         known = identity.lives.get(self._name)
         return known is not None and self.life.precedes(known)
 
     def note_lives(self) -> bool:
-        """Note the lives of those who count; say whether any is new."""
+        """Record the incarnations of admitted peers. Return whether any has changed."""
         if not self.founders:
             return False
         met = {
@@ -163,12 +166,12 @@ class Formation:
 
     @property
     def stopped(self) -> str | None:
-        """Why no majority can come together, as far as known; None where one can.
+        """The reason why the group can never reach a majority again, or None.
 
-        Where most files are lost or replaced, nobody is left to admit the new ones.
+        If most files are lost or replaced, no majority is left to admit the new ones.
         """
         if self._joins is not None and not self.admitted:
-            return None  # The voters that a new file knows may be long past.
+            return None  # A joining replica's list of voters may be out of date.
         others = [voter for voter in self.voters if voter != self._name]
         lost = [voter for voter in others if not self.counts(voter)]
         if self.founders and not self.admitted and self._name in self.voters:
@@ -185,7 +188,7 @@ class Formation:
         )
 
     def new_file(self, member: str) -> str | None:
-        """The file of a member that was met, where it does not count."""
+        """Return the id of a member's file if it is new and needs to be admitted."""
         identity = self._met.get(member)
         if identity is None or self.counts(member) or self._has_old_copy(identity):
             return None
@@ -195,12 +198,12 @@ class Formation:
 
     @property
     def said_founders(self) -> dict[str, str]:
-        """The founders as others may hear of them: those on the disk."""
+        """The admitted file ids to announce to peers; empty until they are on disk."""
         return dict(self.founders) if self._founders_kept else {}
 
     @property
     def files_met(self) -> dict[str, str]:
-        """The files of those who have answered; none once founders are kept."""
+        """The peers' file ids to announce during bootstrap; empty afterwards."""
         if self._founders_kept or self._joins is not None:
             return {}
         return {
@@ -211,12 +214,12 @@ class Formation:
 
     @property
     def has_met_all(self) -> bool:
-        """Whether all others have answered, and no founders are kept yet."""
+        """Whether bootstrap is still in progress and every peer has replied."""
         return not self._founders_kept and self._answers.keys() == set(self._others)
 
     @property
     def missing(self) -> str:
-        """What the group still lacks to form, as far as this replica knows."""
+        """A description of what bootstrap is still waiting for."""
         if self._joins is not None:
             return (
                 "its members have changed (a `-` among its replicas, the mark"
@@ -231,9 +234,10 @@ class Formation:
         return f"not all the same files were met by {' and '.join(behind)}"
 
     def found(self) -> dict[str, str] | None:
-        """Decide who the founders are, where this can be known now and was not before.
+        """Decide on the admitted file ids if possible, and return them the first time.
 
-        They are to be written, ahead of all else, and then to be told :meth:`kept`.
+        The caller must write them to disk before anything else, and then call
+        :meth:`mark_persisted`.
         """
         if self.founders:
             return None
@@ -251,11 +255,11 @@ class Formation:
         return self.has_met_all and not any(map(self._differs, self._answers.values()))
 
     def _differs(self, answer: Identity) -> bool:
-        """Whether a member has not met the very files that this replica has met."""
+        """Return whether a member has seen other file ids than this replica has."""
         files = {self._name: self.file_id, **self.files_met}
         return {answer.replica: answer.file, **answer.met} != files
 
     def kept(self, founders: dict[str, str]) -> None:
-        """These are the files that count from now on, and are on the disk."""
+        """Set the admitted file ids, which the caller has written to disk."""
         self.founders = founders
         self._founders_kept = True

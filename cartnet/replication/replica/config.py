@@ -1,4 +1,4 @@
-"""Which replica of which group one is, and how the members of the group behave."""
+"""The static configuration of one replica."""
 
 from __future__ import annotations
 
@@ -20,15 +20,16 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Membership:
-    """Which replica of which group this is, and how the group's members behave.
+    """A replica's name, its group, and the settings that the members share.
 
-    :ivar group: as the configuration has it; the log may know other members.
-    :ivar book: the process's, which is told who they are.
-    :ivar secrets: the cluster's: the first is used, any is believed; an empty one
-        where there is none.
-    :ivar lexical: whether the smallest address is to lead.
-    :ivar request_timeout: seconds after which a request's outcome is given up.
-    :ivar log_kept: applied entries that the log keeps for followers that are behind.
+    :ivar group: the group as the configuration file lists it. The log may have other
+        members.
+    :ivar book: the process's view of the membership, which this replica updates.
+    :ivar secrets: the cluster's secrets. The first is used and any is accepted. A
+        cluster without a secret has one empty value.
+    :ivar lexical: whether the member with the smallest address should lead.
+    :ivar request_timeout: seconds after which a request fails with a timeout.
+    :ivar log_kept: how many applied entries the log keeps for lagging followers.
     """
 
     cluster: str
@@ -46,7 +47,7 @@ class Membership:
         return self.group.member(self.name).address
 
     def was_removed(self, name: str, roster: Roster) -> bool:
-        """Whether a name was given, and is no member's by this roster."""
+        """Return whether ``name`` was once assigned, but is no longer a member."""
         return (
             name not in roster.members
             and self.group.could_name(name)
@@ -54,9 +55,12 @@ class Membership:
         )
 
     def check_place(self, roster: Roster) -> None:
-        """Refuse a line that lacks a ``-``, so that the names behind it have shifted.
+        """Detect a ``replicas`` line that lacks the ``-`` of a removed replica.
 
-        :raises StartError: with the line that the roster stands for.
+        Names depend on the position in that line, so the later replicas would be
+        misnamed.
+
+        :raises StartError: the message includes the correct line.
         """
         group, logged = self.group, roster.members.get(self.name)
         if group.places >= roster.places:
@@ -72,16 +76,17 @@ class Membership:
                 )
 
     def first_roster(self, founders: Collection[str]) -> Roster:
-        """Who votes until the log says otherwise: the founders, once they are known.
+        """Return the cluster configuration that applies until the log changes it.
 
-        So no change to the configuration changes a majority.
+        After bootstrap its voters are the founders, so that editing the configuration
+        file cannot change what a majority is.
         """
         addresses = {member.name: member.address for member in self.group.members}
         members = {name: addresses.get(name, "") for name in founders or addresses}
         return Roster(members, (), places_of([*members, *self.group.vacant]), 0)
 
     def identity(self, incarnation: str) -> Identity:
-        """What a replica can say of itself before it has read its file."""
+        """Return the identity that a replica presents before its database is open."""
         return Identity(
             cluster=self.cluster,
             group=self.group.name,

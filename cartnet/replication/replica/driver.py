@@ -1,9 +1,10 @@
-"""Runs one Raft on one file: the loop that :mod:`cartnet.replication.raft.raft` asks
-for.
+"""The event loop that connects :mod:`cartnet.replication.raft.raft` to disk and
+network.
 
-A round sends what may leave, applies what is committed, and hands the next Ready to the
-storage unless one is there already. One follows each message and each write. Proposals
-and reads are put aside, so that all of one turn of the reactor share a round.
+Each round sends outgoing messages, applies committed entries, and passes the next
+``Ready`` to the storage unless a write is in progress. A round runs after each message
+and each write. Proposals and reads are deferred, so that all those of one reactor turn
+share a round.
 """
 
 from __future__ import annotations
@@ -47,50 +48,55 @@ T = TypeVar("T")
 
 
 class Outdated(Exception):
-    """The file is not what it was: it is set aside, and the replica begins anew."""
+    """The database is stale or has diverged, so it must be quarantined and rebuilt."""
 
 
 class Surroundings(Protocol):
-    """What the driver tells its replica."""
+    """The callbacks from a driver to its replica."""
 
     def send(self, voter: str, message: PeerMessage) -> None:
-        """Send a message; it may be lost, Raft repeats itself."""
+        """Send a message to a peer. It may be lost, because Raft retransmits."""
 
     def applied(self, index: int) -> None:
-        """The state machine has reached ``index``."""
+        """Handle the state machine having applied all entries up to ``index``."""
 
     def installed(self, last_index: int, founders: dict[str, str]) -> None:
-        """A snapshot has taken the place of the tables; ``founders`` came with it."""
+        """Handle an installed snapshot, which carried the admitted file ids
+        ``founders``.
+        """
 
     def speaks(self, version: int) -> None:
-        """The group speaks a version, a new one or the one that it spoke before."""
+        """Handle a report of the group's format version, which may be unchanged."""
 
     def file_admitted(self, admitted: Admitted) -> None:
-        """A replica's new file counts from now on."""
+        """Handle the admission of a replica's new file."""
 
     def regrouped(self) -> None:
-        """The latest roster, or the applied one, may be another."""
+        """Handle a possible change of the latest or applied membership."""
 
     def standing(self) -> None:
-        """The term, this replica's role or the leader that it knows has changed."""
+        """Handle a change of the term, the role or the known leader."""
 
     def may_serve(self, may: bool) -> None:
-        """This replica leads and has applied an entry of its term, or no longer."""
+        """Handle this replica starting or ceasing to serve as the leader.
+
+        A leader may serve once it has applied an entry of its own term.
+        """
 
     def disputed(self, dispute: Dispute | None) -> None:
-        """The group's tables differ without a majority, or no longer (S4)."""
+        """Handle the start or end of a digest mismatch with no majority (S4)."""
 
     def not_leader(self) -> Refused:
-        """Say where to go instead."""
+        """Return the ``not_leader`` error that redirects a client to the leader."""
 
     def failed_by(self, reason: Failure) -> None:
-        """A belief was broken or the disk failed: the replica must stop."""
+        """Stop the replica, because an invariant was violated or the disk failed."""
 
 
 class Driver:
-    """One replica's Raft, and the requests that wait for it.
+    """Runs one replica's Raft node, and tracks the requests that wait for it.
 
-    :ivar stopped: it does nothing any more.
+    :ivar stopped: the driver ignores all further input.
     """
 
     def __init__(
@@ -103,8 +109,7 @@ class Driver:
         log_kept: int,
         logger: Logger,
     ) -> None:
-        """
-        :param request_timeout: how long, in seconds, a proposal or read may wait.
+        """:param request_timeout: how long, in seconds, a proposal or read may wait.
         :param log_kept: how many applied entries the log keeps for slow followers.
         """
         self.raft = raft
@@ -122,14 +127,14 @@ class Driver:
         self._flushing = Flushing(raft, storage)
         self.stopped = False
 
-    # --- what comes from outside ----------------------------------------------------
+    # --- inputs ---------------------------------------------------------------------
 
     def resume(self) -> None:
-        """Go on from what was recovered: entries may wait to be applied."""
+        """Schedule a first round, to apply the entries read from disk."""
         self._wake()
 
     def receive(self, sender: str, message: PeerMessage) -> None:
-        """Take a message of a proven peer."""
+        """Process a message from an authenticated peer."""
         if self.stopped:
             return
         try:
@@ -140,10 +145,10 @@ class Driver:
             self._drain()
 
     def tick(self, count: int) -> None:
-        """Let ``count`` ticks pass; of many at once most are dropped.
+        """Advance time by ``count`` ticks, but by at most ``TICKS_CAUGHT_UP_MAX``.
 
-        A process that was held must neither depose a leader that it could not hear
-        nor run through its time-outs at once.
+        After a stall, a process must not fire all its timeouts at once, or depose a
+        leader whose heartbeats it has not read yet.
         """
         if self.stopped:
             return
@@ -161,7 +166,7 @@ class Driver:
             return
         self._flushing.tick()
         if not isinstance(role, Follower) or self.raft.role is not role:
-            self._drain()  # Time alone gives a follower nothing to do or to say.
+            self._drain()  # A tick alone never gives a follower any work.
         if self.stopped or self.raft.is_writing or self.raft.installing:
             return
         if self._flushing.due:
@@ -171,7 +176,7 @@ class Driver:
             self._storage.read_ahead().addErrback(self._fail)
 
     def tell(self, inform: Callable[[Raft], object]) -> None:
-        """Tell Raft what happened to a peer or to this replica."""
+        """Run ``action`` on the Raft node, then schedule a round."""
         if self.stopped:
             return
         try:
@@ -182,10 +187,11 @@ class Driver:
         self._wake()
 
     def propose(self, payload: Raw) -> Deferred[Any]:
-        """Replicate and apply; fires with the machine's answer.
+        """Replicate and apply a command, and fire with the state machine's result.
 
-        Fails with :class:`~cartnet.base.errors.Refused`: ``not_leader`` and
-        ``unavailable`` were not done, ``timeout`` may have been.
+        The Deferred fails with :class:`~cartnet.base.errors.Refused`. After
+        ``not_leader`` or ``unavailable`` the command had no effect. After ``timeout``
+        it may have had one.
 
         :raises cartnet.base.errors.Refused: ``not_leader``, ``unavailable`` or
             ``overloaded``.
@@ -199,15 +205,14 @@ class Driver:
         return answered
 
     def change(self, roster: Roster) -> Deferred[Any]:
-        """Append a roster here and now; fires and fails as :meth:`propose` does."""
+        """Append a membership change at once, and fire like :meth:`propose`."""
         self.tell(lambda raft: raft.change(roster))
         return self._proposals.appended(roster.index, self.raft.term)
 
     def read(self, query: Callable[[Tables], T]) -> Deferred[T]:
-        """Run ``query`` once this replica is known to lead and has caught up.
+        """Run ``query`` as a linearizable read, once leadership is confirmed.
 
-        Fails with :class:`~cartnet.base.errors.Refused`: ``not_leader``,
-        ``unavailable``.
+        The Deferred fails with ``not_leader`` or ``unavailable``.
 
         :raises cartnet.base.errors.Refused: ``not_leader``, ``unavailable`` or
             ``overloaded``.
@@ -221,7 +226,7 @@ class Driver:
         return answered
 
     def read_applied(self, query: Callable[[Tables], T]) -> Deferred[T]:
-        """Run ``query`` over what this replica has applied, leader or not.
+        """Run ``query`` as a stale read of the applied state, in any role.
 
         :raises cartnet.base.errors.Refused: ``unavailable``.
         """
@@ -232,7 +237,8 @@ class Driver:
             pass
         except Exception:
             return fail()
-        # One of its own: who gives up must not cancel the flush.
+        # Use a separate Deferred, so that a caller who cancels does not cancel the
+        # flush.
         answered: Deferred[T] = Deferred()
 
         def answer(result: Any) -> None:
@@ -243,15 +249,17 @@ class Driver:
         return answered
 
     def check_undisputed(self) -> None:
-        """:raises Refused: ``unavailable``, where nobody knows whose tables are right.
+        """Reject a request while the replicas' digests differ without a majority (S4).
 
-        Then these serve nobody: no write, and no read, not even a stale one (S4).
+        The tables may be wrong, so not even stale reads are served.
+
+        :raises Refused: ``unavailable``.
         """
         if self.raft.digests.dispute is not None:
             raise _in_dispute()
 
     def stop(self) -> None:
-        """Do nothing from now on; what waits is never answered."""
+        """Stop processing. Pending requests never get a result."""
         self.stopped = True
         self._snapshots.stop()
         if self._drain_soon is not None:
@@ -260,16 +268,16 @@ class Driver:
 
     @property
     def in_hand(self) -> int:
-        """Proposals and reads that were not answered yet."""
+        """The number of proposals and reads that await a result."""
         return len(self._proposals) + len(self._reads)
 
     @property
     def writes(self) -> int:
-        """How many proposals were answered."""
+        """The number of proposals that have been applied and answered."""
         return self._proposals.answered
 
     def write_seconds(self, share: float) -> float | None:
-        """How long, at most, ``share`` of the last seconds' proposals took."""
+        """Return the given quantile of recent proposal latencies, in seconds."""
         return self._proposals.latencies.quantile(self._clock.seconds(), share)
 
     # --- the loop -------------------------------------------------------------------
@@ -283,7 +291,7 @@ class Driver:
         self._drain()
 
     def _drain(self) -> None:
-        """Do rounds until one has to wait."""
+        """Run rounds until there is nothing to do but wait."""
         if self.stopped:
             return
         try:
@@ -294,7 +302,7 @@ class Driver:
             self._fail(Failure())
 
     def _check_file(self) -> None:
-        """:raises Outdated: the other replicas know better than this one's file."""
+        """Raise :class:`Outdated` if peers show that the file is wrong."""
         if self.raft.has_forgotten:
             raise Outdated(
                 "the database lacks what this replica has acknowledged: it is an old"
@@ -311,7 +319,9 @@ class Driver:
             raise Outdated("the tables differ from those of the other replicas")
 
     def _advance(self) -> bool:
-        """Do one round; say whether another is due without waiting for the disk."""
+        """Run one round. Return whether another can follow without waiting for the
+        disk.
+        """
         raft = self.raft
         if raft.digests.dispute is not None or self._dispute is not None:
             self._notice_dispute()
@@ -350,11 +360,12 @@ class Driver:
         write = Write(
             ready.hard_state,
             ready.entries,
-            # Else the file hears of it with the tables: that is a page less to sync.
+            # Otherwise the next flush stores the commit index, which saves syncing a
+            # page.
             ready.commit_index if ready.commit_index > raft.applied_index else 0,
             ready.must_sync,
             compact_through=compact_through,
-            # What is compacted is in the tables alone.
+            # Entries must be flushed to the tables before they are compacted away.
             flush=self._flushing.due or compact_through > self._storage.flushed_index,
         )
         if write.flush:
@@ -365,7 +376,7 @@ class Driver:
         return False
 
     def _compact_through(self) -> int:
-        """Up to where the log may go now, 0 where it is short enough (5.1)."""
+        """Return the index to compact the log to, or 0 for none (thesis 5.1)."""
         base_index, applied_index = self.raft.log.base_index, self.raft.applied_index
         kept_after = applied_index - self._log_kept
         needed_after = self._snapshots.log_needed_after
@@ -380,7 +391,7 @@ class Driver:
     def _installed(
         self, last_index: int, founders: dict[str, str], version: int
     ) -> None:
-        """The tables are a snapshot's: what was proposed before it is not known."""
+        """Handle an installed snapshot. Its proposals' results are unknown."""
         self._proposals.passed(last_index)
         self._surroundings.speaks(version)
         self._surroundings.installed(last_index, founders)
@@ -402,7 +413,7 @@ class Driver:
         self._drain()
 
     def _apply(self) -> None:
-        """Apply what is committed at once, as far as memory is enough for it."""
+        """Apply committed entries synchronously, while their objects are cached."""
         raft, storage = self.raft, self._storage
         count = raft.applicable_index - raft.applied_index
         if not 0 < count <= APPLY_AT_ONCE_MAX or raft.installing:
@@ -422,7 +433,7 @@ class Driver:
             self.raft.digests.recorded(index, digest)
 
     def _answer(self, answers: tuple[Applied, ...]) -> None:
-        """Tell all who wait for entries that have been applied."""
+        """Complete the proposals and reads that were waiting for these entries."""
         if answers:
             self._proposals.applied(answers)
             self._reads.applied(answers[-1].index)
@@ -435,7 +446,7 @@ class Driver:
         self.raft.advance(applied_index)
 
     def _notice_dispute(self) -> None:
-        """Tell the replica, and let nobody wait for tables that may be wrong."""
+        """Report changes in the digest dispute, and fail requests during one."""
         dispute = self.raft.digests.dispute
         if dispute is not None:
             self._proposals.refuse_waiting(_in_dispute)
@@ -446,7 +457,7 @@ class Driver:
             self._surroundings.disputed(dispute)
 
     def _notice_office(self) -> None:
-        """Tell the replica, and those who wait, that an office was won or lost."""
+        """Report changes of role, and fail waiting requests if leadership was lost."""
         standing = (self.raft.term, type(self.raft.role), self.raft.leader)
         if standing != self._standing:
             self._standing = standing
@@ -473,7 +484,7 @@ class Driver:
         self._wake()
 
     def _fetch(self, fetches: list[tuple[str, int]]) -> None:
-        """Read entries from disk that are too old for memory, for a slow follower."""
+        """Read entries that are no longer cached from disk, for slow followers."""
         for voter, first_index in fetches:
             if first_index <= self.raft.log.base_index:
                 self.raft.fetched(voter, ())
@@ -490,7 +501,7 @@ class Driver:
         self.tell(lambda raft: raft.fetched(voter, entries))
 
     def _fail(self, reason: Failure) -> None:
-        """Fail-stop: a replica whose beliefs are broken says nothing more."""
+        """Fail-stop: after an unexpected error, the replica must send nothing more."""
         if not self.stopped:
             self.stop()
             self._surroundings.failed_by(reason)

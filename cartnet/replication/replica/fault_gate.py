@@ -1,11 +1,10 @@
-"""Where one replica can be made to hang, and where it can be cut off, on purpose.
+"""Fault injection: pauses one replica, or isolates it from the network.
 
-Everything that happens to a replica passes its gate: what its connections bring, its
-timers, what its threads have done. While it is *paused* all of that waits, in order, as
-it would for a process that was stopped by SIGSTOP; then it goes on, and finds that
-clocks have moved. While it is *isolated* the messages of its connections are lost, both
-ways, and the connections stay. :mod:`cartnet.replication.replica.gated_environment`
-puts the gate before clock, network and threads.
+Every event of a replica passes through its gate: incoming data, timers and results from
+threads. While the replica is *paused*, events queue up in order, as after SIGSTOP, and
+time keeps passing. While it is *isolated*, its connections stay open but lose all data
+in both directions. :mod:`cartnet.replication.replica.gated_environment` routes the
+clock, network and threads through the gate.
 """
 
 from __future__ import annotations
@@ -32,11 +31,11 @@ Fault = Literal["pause", "resume", "isolate", "heal"]
 FAULTS: Final[tuple[Fault, ...]] = ("pause", "resume", "isolate", "heal")
 
 CHAOTIC: Final = frozenset({"pause", "isolate", "heal"})
-"""What is done only where the configuration allows chaos."""
+"""The commands that need ``chaos = yes`` in the configuration."""
 
 
 def require_chaos(allowed: bool, fault: str) -> None:
-    """Refuse a fault where they are switched off."""
+    """Raise ``forbidden`` if ``fault`` needs the chaos setting and that is off."""
     if fault in CHAOTIC and not allowed:
         raise Refused(
             "forbidden",
@@ -46,18 +45,17 @@ def require_chaos(allowed: bool, fault: str) -> None:
 
 
 class Gate:
-    """One replica's gate, open at first.
+    """Delays or drops one replica's events while a fault is injected.
 
-    :ivar frozen: the replica hangs: its timers wait.
-    :ivar paused: what comes waits, until all that came while it hung has been let in.
-    :ivar isolated: what comes and what leaves by its connections is lost.
-    :ivar shut: it is paused or isolated.
+    :ivar frozen: the replica is paused, and its timers do not fire.
+    :ivar paused: new events are queued. This stays true after a resume until the queue
+        is empty.
+    :ivar isolated: all data on the replica's connections is dropped.
+    :ivar is_closed: the replica is paused or isolated.
     """
 
     def __init__(self, name: str, clock: IReactorTime, logger: Logger) -> None:
-        """
-        :param clock: the process's own, which does not pass the gate.
-        """
+        """:param clock: the process's real clock, which the gate does not affect."""
         self.frozen = False
         self.paused = False
         self.isolated = False
@@ -73,17 +71,17 @@ class Gate:
 
     @property
     def state(self) -> State:
-        """How the replica behind it looks from outside."""
+        """The replica's state as an outside observer would see it."""
         if self.frozen:
             return "paused"
         return "unreachable" if self.isolated else "alive"
 
-    # --- what is done to the replica --------------------------------------------------
+    # --- injecting faults -------------------------------------------------------------
 
     def inject(self, fault: Fault) -> None:
-        """Begin or end a fault.
+        """Start or end a fault.
 
-        :raises Refused: ``conflict`` where it has begun, or ended, already.
+        :raises Refused: ``conflict`` if the replica is already in that state.
         """
         name = self._name
         match fault:
@@ -105,7 +103,7 @@ class Gate:
                 self._heal("is reachable again")
 
     def open(self) -> None:
-        """End every fault at once: the replica ends, and must not wait for that."""
+        """End all faults synchronously, so that they cannot delay a shutdown."""
         for expiring in self._expiring.values():
             expiring.cancel()
         self._expiring.clear()
@@ -119,35 +117,35 @@ class Gate:
         self.shut = False
 
     def on_resume(self, rearm: Callable[[], None]) -> None:
-        """Have ``rearm`` called when a pause ends, before what waits goes on."""
+        """Register a callback for the end of a pause. It runs before queued events."""
         self._on_resume.append(rearm)
 
     def on_heal(self, mend: Callable[[], None]) -> None:
-        """Have ``mend`` called when messages pass again."""
+        """Register a callback for the end of an isolation."""
         self._on_heal.append(mend)
 
-    # --- what happens to the replica --------------------------------------------------
+    # --- passing events through -------------------------------------------------------
 
     def enter(self, act: Callable[..., Any], *args: Any) -> None:
-        """Let something happen, now or once the replica goes on, in this order."""
+        """Call ``action`` now, or queue it in order if the replica is paused."""
         if self.paused:
             self._waiting.append((act, args))
         else:
             act(*args)
 
     def held(self, result: T) -> T | Deferred[T]:
-        """Pass on what a Deferred has fired with; meant for its ``addBoth``."""
+        """Delay a Deferred's result during a pause. Use with ``addBoth``."""
         if not self.paused:
             return result
         later: Deferred[T] = Deferred()
         self._waiting.append((later.callback, (result,)))
         return later
 
-    # --- inside ---------------------------------------------------------------------
+    # --- internals ------------------------------------------------------------------
 
     def _pause(self) -> None:
         if self._going_on is not None:
-            # It has not gone on yet: it was never away.
+            # Paused again before the queue was replayed, so extend the earlier pause.
             self._going_on.cancel()
             self._going_on = None
         self.frozen = self.paused = self.shut = True
@@ -157,7 +155,7 @@ class Gate:
     def _resume(self, how: str) -> None:
         self._stop_expiring("pause")
         self._logger.warn(how)
-        # As after SIGCONT: timers that are due come before what lies in the sockets.
+        # As after SIGCONT, overdue timers fire before the sockets are read.
         self._rearm()
         self._going_on = self._clock.callLater(0, self._go_on)
 
@@ -168,8 +166,8 @@ class Gate:
 
     def _go_on(self) -> None:
         self._going_on = None
-        # What these acts bring about at once, such as a line to be sent, comes after
-        # them and before anything new.
+        # Events that these actions cause, such as writes, join the end of the queue, so
+        # they run before any new event.
         while self._waiting:
             act, args = self._waiting.popleft()
             try:
@@ -193,7 +191,7 @@ class Gate:
             self.enter(mend)
 
     def _expire_later(self, fault: Fault, end: Callable[[str], None]) -> None:
-        """No fault outlives whoever caused it for long."""
+        """End the fault after ``FAULT_SECONDS_MAX``, in case nobody else does."""
 
         def expired() -> None:
             del self._expiring[fault]

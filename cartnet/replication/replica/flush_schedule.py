@@ -1,8 +1,8 @@
-"""When a replica's tables follow what it has applied.
+"""Decides when a replica flushes its applied changes to its tables.
 
-SQLite has one writer a file, so a replica's log waits while its tables are written. The
-members of a group therefore take turns, by rank: of three or five, the others are a
-majority meanwhile. Whatever needs the tables has them written out of turn.
+SQLite allows one writer per file, so log writes wait during a flush. The members of a
+group therefore take turns, by rank, which leaves a majority of three or five
+responsive. An operation that needs current tables forces a flush out of turn.
 """
 
 from __future__ import annotations
@@ -24,21 +24,21 @@ if TYPE_CHECKING:
 
 
 class Flushing:
-    """Counts the ticks for which the tables are behind.
+    """Counts how long the tables have been out of date, and decides when to flush.
 
-    :ivar due: whether they are to follow with the next write; who sees to that calls
-        :meth:`begun`.
+    :ivar due: whether the next write should include a flush. The caller that starts the
+        flush must call :meth:`reset`.
     """
 
     def __init__(self, raft: Raft, storage: Storage) -> None:
         self._raft = raft
         self._storage = storage
         self.due = False
-        # A leader waits an election timeout for a digest that decides a dispute.
+        # A leader waits only one election timeout for a digest that resolves a dispute.
         self._turn_ticks_max = raft.ticks.election // (FLUSH_TURNS + 1)
         self._ticks_behind = self._ticks_quiet = 0
         self._applied_index = self._flushed_index = 0
-        # This member's turn comes after so many ticks.
+        # The ticks that remain until this member's turn.
         self._turn_ticks = 0
 
     @property
@@ -47,11 +47,11 @@ class Flushing:
 
     @property
     def _ticks_behind_max(self) -> int:
-        """A tenth less for each turn: members that began together drift apart."""
+        """The flush interval: 10% shorter per rank, so that the members drift apart."""
         return UNFLUSHED_TICKS_MAX - self._turn * UNFLUSHED_TICKS_MAX // 10
 
     def tick(self) -> None:
-        """Let a tick pass."""
+        """Advance by one tick, and update :attr:`due`."""
         storage, applied_index = self._storage, self._raft.applied_index
         if storage.flushed or storage.flushed_index != self._flushed_index:
             self._flushed_index = storage.flushed_index
@@ -70,12 +70,12 @@ class Flushing:
         )
 
     def begun(self) -> None:
-        """The tables are on their way."""
+        """Restart the interval, because a flush has started."""
         self.due = False
         self._ticks_behind = self._ticks_quiet = 0
 
     def record(self) -> Deferred[Written]:
-        """Have the digest at the applied index recorded, in this member's turn."""
+        """Record the digest at the applied index when this member's turn comes."""
         turn, index = self._turn, self._raft.applied_index
         ticks = (index - self._storage.flushed_index) // FLUSH_TURN_ENTRIES_PER_TICK
         self._turn_ticks = turn * min(ticks, self._turn_ticks_max)

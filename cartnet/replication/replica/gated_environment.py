@@ -1,8 +1,8 @@
-"""A replica's outside world behind its gate: what comes from it is held, or lost.
+"""Wraps a replica's clock, disk and network so that they obey its fault gate.
 
-The code that is handed these seams knows nothing of it. Only the connections to the
-replica's own port are not here: the listener, which tells a supervisor's line from any
-other, puts them to the gate itself.
+The code that uses the wrapped environment is unaware of the gate. Inbound connections
+are not wrapped here. The listener applies the gate to them itself, because a
+supervisor's connection must bypass it.
 """
 
 # ruff: noqa: N802, N803, A002 - the names are those of Twisted's interfaces.
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 
 def gated(seams: Seams, gate: Gate) -> Seams:
-    """Put ``gate`` before everything that these seams let happen."""
+    """Return a copy of the environment whose events all pass through ``gate``."""
 
     def in_thread(function: Callable[..., Any], *args: Any) -> Deferred[Any]:
         return seams.in_thread(function, *args).addBoth(gate.held)
@@ -56,7 +56,7 @@ def gated(seams: Seams, gate: Gate) -> Seams:
 
 @implementer(IDelayedCall)
 class _Timer:
-    """A delayed call that, once it is due, waits for the gate."""
+    """A delayed call that does not fire while the replica is paused."""
 
     __slots__ = ("_act", "_clock", "_due", "_inner", "_over")
 
@@ -82,7 +82,7 @@ class _Timer:
         self._act()
 
     def rearm(self) -> None:
-        """The replica goes on: what was due meanwhile is due now."""
+        """Reschedule the call after a pause. If it is overdue, it fires at once."""
         if self.active():
             self._inner = self._clock.inner.callLater(
                 max(0.0, self._due - self._clock.inner.seconds()), self._is_due
@@ -118,9 +118,9 @@ class _Timer:
 
 @implementer(IReactorTime)
 class GatedClock:
-    """Time that goes on for a paused replica, while its timers wait.
+    """A clock whose time keeps passing during a pause, but whose timers wait.
 
-    :ivar held: timers that fell due meanwhile.
+    :ivar overdue: the timers that became due during the pause.
     """
 
     def __init__(self, inner: IReactorTime, gate: Gate) -> None:
@@ -150,9 +150,9 @@ class GatedClock:
 
 
 class GatedDisk:
-    """Files whose writers and readers are heard through the gate.
+    """A disk whose results are delayed while the replica is paused.
 
-    The job in hand goes on, as what the kernel has in hand does; nothing follows it.
+    A job that has started runs to its end, as a system call would after SIGSTOP.
     """
 
     def __init__(self, disk: Disk, gate: Gate) -> None:
@@ -191,16 +191,16 @@ class _GatedWorker:
 
 
 class GatedNetwork:
-    """The connections that a replica makes.
+    """A network whose outbound connections obey the gate.
 
-    Of a connection that has lost something it cannot be said where a line begins: it
-    is cut once the replica is healed, and made anew.
+    A connection that has dropped data has lost its line framing, so it is aborted when
+    the isolation ends. Its owner then reconnects.
     """
 
     def __init__(self, network: Network, gate: Gate) -> None:
         self._network = network
         self.gate = gate
-        # In the order made, as they are cut in: one seed is one history.
+        # An ordered set: aborting in a fixed order keeps simulations deterministic.
         self.connections: dict[_Connection, None] = {}
         self.outbox = Outbox()
         gate.on_heal(self._cut_lossy)
@@ -246,8 +246,7 @@ class _Wrapping(WrappingFactory):
 
 
 class _Connection(ProtocolWrapper):
-    """One connection that the replica has made: its protocol's transport, and between
-    the two the gate."""
+    """An outbound connection, with the gate between its transport and protocol."""
 
     def __init__(self, factory: Any, protocol: Any) -> None:
         super().__init__(factory, protocol)
@@ -277,7 +276,7 @@ class _Connection(ProtocolWrapper):
         self._gate.enter(super().makeConnection, transport)
 
     def setTcpNoDelay(self, enabled: bool) -> None:
-        # What was made and lost during a pause is heard of when it has no socket.
+        # A connection made and lost during a pause has no socket when it is reported.
         if self in self._network.connections:
             self._stream.setTcpNoDelay(enabled)
 
@@ -291,7 +290,7 @@ class _Connection(ProtocolWrapper):
         if not gate.shut:
             self.wrappedProtocol.dataReceived(data)
         elif gate.paused:
-            # Nothing more is read while the replica hangs.
+            # Stop reading while the replica is paused.
             self._stream.pauseProducing()
             gate.enter(self._read_on, data)
         else:

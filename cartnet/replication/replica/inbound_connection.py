@@ -1,7 +1,8 @@
-"""One connection to a replica's port: a client's, another process's, or a stranger's.
+"""One inbound connection to a replica's port, from a client or another process.
 
-The first line decides. A hello begins a handshake, and its purpose says whether peer
-messages or trusted requests follow; anything else is a client's.
+The first line determines the kind of connection. A hello starts a handshake, and its
+purpose determines whether Raft messages or trusted requests follow. Any other line is a
+request from an untrusted client.
 """
 
 from __future__ import annotations
@@ -66,11 +67,11 @@ _BOUNDS_OF_TRUSTED: Final = Bounds(
 )
 
 _TOO_LONG: Final = b"\n"
-"""Stands behind the last good line where the next was too long; no line is it."""
+"""A sentinel that is queued in place of an overlong line. No real line equals it."""
 
 
 class Acceptor(Service, Protocol):
-    """Who has accepted a connection: what all conversations of one port share."""
+    """The listener, as seen by the connections that it has accepted."""
 
     responder: Responder
     gate: Gate
@@ -89,14 +90,15 @@ class Acceptor(Service, Protocol):
 
 @implementer(IPushProducer, IHalfCloseableProtocol)
 class Conversation(protocol.Protocol):
-    """Lines in, answers out, in any order.
+    """Reads lines from one connection, and writes the replies in any order.
 
-    :ivar trusted: the other side has proved that it knows the cluster's secret.
-    :ivar address: the host at the other end.
-    :ivar peer: the member whose messages come by it, or None.
-    :ivar unfinished_bytes: of a line whose end has not come; none of a trusted one's.
-    :ivar supervises: it says that it brings a supervisor's commands, and is served
-        those alone. The replica's gate is no obstacle to them.
+    :ivar trusted: the remote side has proved that it knows the cluster's secret.
+    :ivar address: the remote host.
+    :ivar peer: the name of the member that sends Raft messages here, or None.
+    :ivar partial_line_bytes: the size of the buffered incomplete line; always 0 for a
+        trusted connection.
+    :ivar is_supervisor: the connection claims to carry supervisor commands. It may send
+        nothing else, and it bypasses the fault gate.
     """
 
     def __init__(self, listener: Acceptor, address: str) -> None:
@@ -113,7 +115,8 @@ class Conversation(protocol.Protocol):
         self._take: Callable[[bytes], None] | None = None
         self._handshake: Handshake | None = None
         self._serving: Serving | None = None
-        # Lines that wait until answers are read, or there.
+        # Lines that wait until the client has read its replies, or earlier requests
+        # finish.
         self._held: deque[bytes] = deque()
         self._holding = False
         self._taking = False
@@ -121,7 +124,7 @@ class Conversation(protocol.Protocol):
         self._bytes_while_paused = 0
         self._said_its_last = False
         self._ended = False
-        self._is_over = False  # It has ended, or is closing.
+        self._is_over = False  # The connection has ended or is closing.
         self._heard_at = listener.clock.seconds()
         self._hello_since: float | None = None
         self._unfinished_since: float | None = None
@@ -130,25 +133,25 @@ class Conversation(protocol.Protocol):
 
     @property
     def _stream(self) -> Any:
-        # A stream's methods are spread over several of Twisted's interfaces.
+        # Typed as Any, because the transport's methods span several Twisted interfaces.
         return self.transport
 
     @property
     def ended(self) -> bool:
-        """Whether it was cut off or lost; the listener hears of it a moment later."""
+        """Whether the connection was aborted or lost."""
         return self._ended
 
-    # --- what the listener and the requests ask of it --------------------------------
+    # --- used by the listener and the dispatcher --------------------------------------
 
     @property
     def writable(self) -> bool:
-        """Whether the other side keeps up with what is sent to it."""
-        # What a watcher is not sent it gets later, all in one: it must not be lost.
+        """Whether the remote side is keeping up with the data sent to it."""
+        # Events must not be lost during isolation, so they are merged and sent later.
         isolated = self._gate.isolated and not self.supervises
         return not self._paused and not self._is_over and not isolated
 
     def write(self, line: bytes) -> None:
-        """Send a line, given without its end; one who never reads is cut off."""
+        """Send a line and its terminator. Abort if too much data is left unread."""
         if self._gate.shut and not self.supervises:
             self._gate.enter(self._write_if_reachable, line)
         else:
@@ -174,35 +177,35 @@ class Conversation(protocol.Protocol):
                 self._listener.refused(self.address, "it does not read its answers")
                 self.abort()
         if self._held:
-            # This may have been an answer that they waited for.
+            # This reply may have made room for the queued lines.
             self._take_held()
 
     def idle(self) -> None:
-        """Nothing is in hand: end, if the other side has said its last."""
+        """Close the connection if the remote side has finished sending."""
         if self._said_its_last and not self._held:
             self.close()
 
     def close(self) -> None:
-        """End once what was written has left."""
+        """Close the connection after sending all buffered data."""
         if self._is_over:
             return
         self._is_over = True
         self._closing_since = self._listener.clock.seconds()
         self._end_serving()
         self._listener.outbox.flush()
-        # A paused producer would be asked for more instead of the stream's end.
+        # With a paused producer, Twisted would resume it instead of closing.
         self._stream.unregisterProducer()
         self._stream.loseConnection()
 
     def abort(self) -> None:
-        """End at once: nothing that comes or is answered from now on counts."""
+        """Close the connection at once, discarding further input and replies."""
         if not self._ended:
             self._end()
             self._listener.outbox.drop(self._outlet)
             self._stream.abortConnection()
 
     def sweep(self, now: float) -> None:
-        """End what has lasted too long."""
+        """Enforce the timeouts for closing, requests, hellos, lines and idling."""
         if self._ended:
             return
         if self._closing_since is not None:
@@ -221,30 +224,36 @@ class Conversation(protocol.Protocol):
 
     @property
     def _may_idle_out(self) -> bool:
-        """Silence is the way of proven processes and of those who watch and read."""
+        """Whether the idle timeout applies.
+
+        Trusted processes are exempt, as are clients that await a reply or event and
+        keep reading.
+        """
         if self.trusted:
             return False
         return self._paused or self._serving is None or not self._serving.busy
 
     def mend(self) -> None:
-        """Messages pass again: go on where that is possible."""
+        """Resume after an isolation, or abort if data that matters was dropped."""
         if self.supervises:
             return
-        # Another process asks again what a connection that ends leaves unanswered, and
-        # a leader begins a snapshot anew; on one that goes on they rely.
+        # A process retries its requests, and a leader restarts a snapshot, only when
+        # the connection ends. So a trusted connection that dropped a line must be
+        # aborted.
         owes = self._lost_a_line and self.trusted
         if owes or self._lost_its_hello or self._hello_since is not None:
             self.abort()
         elif self._serving is not None and not self._is_over:
             self._serving.wake()
 
-    # --- what the network does --------------------------------------------------------
+    # --- transport events -------------------------------------------------------------
 
     @override
     def connectionMade(self) -> None:
         if ITCPTransport.providedBy(self.transport):
             self._stream.setTcpNoDelay(True)
-            # Proven processes may be silent for ever; a dead host must not last.
+            # Trusted connections have no idle timeout, so keepalive must detect dead
+            # hosts.
             self._stream.setTcpKeepAlive(True)
         self._stream.registerProducer(self, True)
         self._outlet = Outlet(self._stream)
@@ -252,7 +261,7 @@ class Conversation(protocol.Protocol):
     @override
     def dataReceived(self, data: bytes) -> None:
         if self._gate.paused and not self._may_pass(data.partition(b"\n")[0]):
-            # Nothing more is read while the replica hangs.
+            # Stop reading while the replica is paused.
             self._stream.pauseProducing()
             self._gate.enter(self._read_on, data)
         else:
@@ -291,7 +300,7 @@ class Conversation(protocol.Protocol):
             self._count_unfinished(self._splitter.unfinished)
 
     def _begin_tls(self, edge: Edge, data: bytes) -> None:
-        """Go on by TLS: what has come is its handshake."""
+        """Switch to TLS, passing it ``data`` as the start of its handshake."""
         self._is_secure = True
         self._listener.outbox.flush()
         self._stream.startTLS(edge.of_port())
@@ -323,29 +332,29 @@ class Conversation(protocol.Protocol):
             self._gate.enter(what)
 
     def readConnectionLost(self) -> None:  # noqa: N802 # Twisted's name
-        """The other side has said its last; it may still wait for answers."""
+        """Handle a half-close. The remote side may still be waiting for replies."""
         self._happens(self._has_said_its_last)
 
     def _has_said_its_last(self) -> None:
         self._said_its_last = True
         if self._splitter.unfinished and self._handshake is None:
-            # A client's last line may lack its end; it gets its answer.
+            # Serve a client's last line even if it has no terminator.
             self._received(b"\n")
         if not self._held and (self._serving is None or not self._serving.in_hand):
             self.close()
 
     def writeConnectionLost(self) -> None:  # noqa: N802 # Twisted's name
-        """Nothing can be answered any more."""
+        """Abort the connection, because no reply can be sent any more."""
         self._happens(self.abort)
 
-    # --- IPushProducer: the other side's pace -----------------------------------------
+    # --- IPushProducer: backpressure --------------------------------------------------
 
     def pauseProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """Much is unread: take no more requests until it has been read."""
+        """Stop processing requests until the remote side has read its replies."""
         self._paused = True
 
     def resumeProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """All has been read: go on with what was held."""
+        """Continue with the queued lines, now that the send buffer has drained."""
         self._happens(self._go_on)
 
     def _go_on(self) -> None:
@@ -356,18 +365,19 @@ class Conversation(protocol.Protocol):
         self._take_held()
 
     def stopProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """The connection is gone; :meth:`connectionLost` follows."""
+        """Do nothing, because :meth:`connectionLost` follows."""
 
     # --- lines ------------------------------------------------------------------------
 
     def _take_held(self) -> None:
-        """Take the lines that have come, unless they have to wait, and read on."""
+        """Process as many queued lines as possible, then pause or resume reading."""
         if self._taking:
-            return  # What was answered at once is heard of in the middle of it.
+            return  # A synchronous reply has re-entered this method.
         self._taking = True
         try:
             while self._held and not self._paused:
-                # One of the cluster's own processes brings many users' requests.
+                # A trusted connection carries many users' requests, so it is not
+                # throttled.
                 if not self.trusted and self._serving and self._serving.full:
                     break
                 self._take_line(self._held.popleft())
@@ -385,7 +395,7 @@ class Conversation(protocol.Protocol):
         edge = self._listener.edge
         if edge is None or not edge.required or self._is_secure:
             return False
-        # Who dials this machine's own address from here comes from that.
+        # A local client that connects to this machine's own address comes from it too.
         own = self.address == self._stream.getHost().host
         return not (own or is_loopback(self.address))
 
@@ -408,13 +418,13 @@ class Conversation(protocol.Protocol):
             self._take(line)
 
     def _may_pass(self, line: bytes) -> bool:
-        """Whether a line comes through although the gate is shut."""
+        """Return whether a line is a supervisor's, and so bypasses the gate."""
         if self._take is None and is_supervisors_hello(line):
             self.supervises = True
         return self.supervises
 
     def _hold(self) -> None:
-        # What is not read cannot be finished in time either.
+        # Suspend the timeout for incomplete lines while reading is paused.
         self._unfinished_since = None
         if not self._holding:
             self._holding = True
@@ -430,7 +440,7 @@ class Conversation(protocol.Protocol):
         self._stream.resumeProducing()
 
     def _begin(self, line: bytes) -> None:
-        """Take the first line."""
+        """Handle the first line: start a handshake, or serve a client's request."""
         if not is_hello(line):
             serving = Serving(self._listener, self, _BOUNDS)
             self._serve(serving)
@@ -459,7 +469,7 @@ class Conversation(protocol.Protocol):
         try:
             answer = handshake.receive(line)
         except NotYet as refused:
-            # It is told, and calls again: nothing for anybody to look into.
+            # The remote side will retry, so this is not worth logging.
             self.write(encode_error(None, Refused("unavailable", str(refused))))
             self.close()
             return
@@ -477,7 +487,7 @@ class Conversation(protocol.Protocol):
             self._proven(proven)
 
     def _fault_of_certificate(self, identity: Identity) -> str | None:
-        """Say what is wrong with who they say they are by TLS, if anything is."""
+        """Return why the TLS certificate does not match ``identity``, or None."""
         names = names_in(self.transport)
         if names is None:
             return None
@@ -510,7 +520,7 @@ class Conversation(protocol.Protocol):
         self._listener.responder.peer_message(self.peer, message)
 
     def turn_away(self, reason: str) -> None:
-        """Say why in one line, then close: framing or trust is lost."""
+        """Log the reason, send it as an error reply, and close the connection."""
         if self._handshake is None:
             self._listener.refused(self.address, reason)
             refused = Refused("bad_request", reason)
@@ -522,7 +532,7 @@ class Conversation(protocol.Protocol):
         self.write(encode_error(None, refused))
         self.close()
 
-    # --- ends -------------------------------------------------------------------------
+    # --- shutdown ---------------------------------------------------------------------
 
     def _end(self) -> None:
         self._ended = self._is_over = True

@@ -1,7 +1,8 @@
-"""The seams of a replica: what its group's calls see of it, and what it asks of them.
+"""The interfaces between a replica and the application that it serves.
 
-A replica knows nothing of the shop; :class:`Calls` is the shop's side. The calls know
-nothing of Raft: they see a :class:`~cartnet.replication.objects.store.Store`.
+A replica knows nothing of the shop, which implements :class:`RequestHandler`. The
+handler knows nothing of Raft, and sees only a
+:class:`~cartnet.replication.objects.store.Store`.
 """
 
 from __future__ import annotations
@@ -19,89 +20,91 @@ if TYPE_CHECKING:
 
 
 class Sink(Protocol):
-    """Where a watcher's events go."""
+    """The destination of one subscriber's events."""
 
     @property
     def writable(self) -> bool:
-        """Whether the watcher keeps up; while it does not, events are to be merged."""
+        """Whether the subscriber is keeping up. If not, merge events until it does."""
 
     def send(self, event: bytes) -> None:
-        """Send one event, a JSON object already encoded (once for all watchers)."""
+        """Send one event: a JSON object, encoded once for all subscribers."""
 
     def end(self, refused: Refused) -> None:
-        """Say why the watch ends, and end it: its subscription is cancelled."""
+        """End the watch with an error, and cancel its subscription."""
 
 
 class Subscription(Protocol):
     def wake(self) -> None:
-        """The sink is writable again: send what has been merged meanwhile."""
+        """Send the events that were merged while the sink was not writable."""
 
     def cancel(self) -> None:
-        """Nothing is sent after this."""
+        """Stop sending events."""
 
 
 class Watching:
-    """An answer that starts a watch: the listener answers ``{}``, then subscribes."""
+    """A result that starts a watch. The dispatcher replies ``{}``, then subscribes."""
 
     def __init__(self, subscribe: Callable[[Sink], Subscription]) -> None:
         self.subscribe = subscribe
 
 
 class Caller(Protocol):
-    """The connection that a request came by."""
+    """The connection on which a request arrived."""
 
     @property
     def trusted(self) -> bool:
-        """Whether it proved that it knows the cluster's secret."""
+        """Whether the caller has proved that it knows the cluster's secret."""
 
     @property
     def address(self) -> str:
-        """The host at its other end, such as ``127.0.0.1``; empty where that says
-        nothing of who asks."""
+        """The remote host, such as ``127.0.0.1``; empty if it does not identify the
+        caller.
+        """
 
 
 class Calls(Protocol):
-    """What one kind of group answers on its replica ports."""
+    """Handles the application's requests for one kind of group."""
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request: fire with its ``ok`` (a Struct, a dict, Raw or Watching).
+        """Handle a request, and fire with a Struct, a dict, Raw or
+        :class:`WatchResult`.
 
-        ``request.session`` is filled in from the connection's last login where it was
-        left out. Fails with :class:`~cartnet.base.errors.Refused`.
+        A missing ``request.session`` has been filled in from the connection's last
+        login. The Deferred fails with :class:`~cartnet.base.errors.Refused`.
         """
 
     def led(self) -> None:
-        """This replica leads from now on and may serve."""
+        """Handle this replica becoming a leader that may serve requests."""
 
     def deposed(self) -> None:
-        """This replica leads no longer."""
+        """Handle this replica losing its leadership."""
 
     def applied(self, index: int) -> None:
-        """The state machine has reached ``index``."""
+        """Handle the state machine having applied all entries up to ``index``."""
 
     def stop(self) -> None:
-        """The replica ends: release what was taken; nothing may be called after."""
+        """Release all resources, because the replica is stopping. No calls follow."""
 
 
 class Responder(Protocol):
-    """What a listener asks of its replica."""
+    """The replica, as seen by its listener."""
 
     @property
     def secrets(self) -> tuple[bytes, ...]: ...
 
     def identity(self) -> Identity:
-        """What this replica says of itself, now."""
+        """Return the identity that this replica currently presents in handshakes."""
 
     def unwelcome(self, identity: Identity) -> str | None:
-        """Why whoever says to be ``identity`` must not come in, None if it may.
+        """Return the reason to reject a connection that claims ``identity``, or None.
 
-        :raises cartnet.replication.rpc.handshake.NotYet: it is to call again.
+        :raises cartnet.replication.rpc.handshake.NotYet: the remote side should retry.
         """
 
     def peer_connected(self, identity: Identity) -> None:
-        """A member has dialled this replica and proved itself."""
+        """Handle an authenticated inbound connection from a member."""
 
     def peer_message(self, sender: str, message: PeerMessage) -> None: ...
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request; raises or fails with :class:`cartnet.base.errors.Refused`."""
+        """Handle a request. Raise or fail with :class:`cartnet.base.errors.Refused`."""

@@ -1,4 +1,4 @@
-"""The leader's office: who has it, and how it is handed over on purpose (3.10)."""
+"""Redirects clients to the leader, and transfers leadership (thesis 3.10)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Office:
-    """The office of a group's leader, as one member sees it."""
+    """Builds ``not_leader`` errors, and hands one member's leadership to another."""
 
     def __init__(
         self,
@@ -40,7 +40,7 @@ class Office:
         self._lost: Deferred[None] | None = None
 
     def not_leader(self) -> Refused:
-        """Say where to go instead."""
+        """Return the ``not_leader`` error that redirects a client to the leader."""
         leader = self._driver.raft.leader
         address = self._address_of(leader) if leader is not None else None
         where = f"{leader} at {address} leads" if leader else "nobody leads"
@@ -51,9 +51,10 @@ class Office:
         )
 
     def transfer(self, target: str) -> None:
-        """Begin to hand the office over to another member, gracefully.
+        """Start a graceful transfer of leadership to ``target``.
 
-        :raises Refused: ``not_leader``, or ``unavailable`` where that cannot begin.
+        :raises Refused: ``not_leader``, or ``unavailable`` if the target is
+            disconnected or does not vote.
         """
         raft = self._driver.raft
         if not raft.leads:
@@ -66,9 +67,10 @@ class Office:
         self._driver.tell(lambda raft: raft.hand_over(target))
 
     async def leave(self) -> None:
-        """Hand the office over, if this replica has it and there is anybody to take it.
+        """Transfer leadership before a shutdown, if this replica leads and has a
+        successor.
 
-        Ends once it is lost, or after ``HAND_OVER_SECONDS_MAX``.
+        Returns once it has stepped down, or after ``HAND_OVER_SECONDS_MAX``.
         """
         raft = self._driver.raft
         if self._driver.stopped or not raft.leads:
@@ -77,7 +79,7 @@ class Office:
         targets = [name for name in raft.voters if name in able]
         if not targets:
             return
-        # One that is behind may not catch up within HAND_OVER_SECONDS_MAX.
+        # Prefer an up-to-date follower: a lagging one may not catch up in time.
         target = raft.successor(able) or targets[0]
         lost: Deferred[None] = Deferred()
         self._lost = lost
@@ -87,6 +89,6 @@ class Office:
         await lost
 
     def lost(self) -> None:
-        """This replica leads no longer."""
+        """Let a waiting :meth:`resign` return, because leadership has been lost."""
         if self._lost is not None and not self._lost.called:
             self._lost.callback(None)

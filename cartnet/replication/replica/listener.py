@@ -1,7 +1,7 @@
-"""A replica's port: peers, other processes of the cluster, and anybody's requests.
+"""A replica's port, which serves peers, other cluster processes and clients.
 
-The listener never speaks first. A connection's first line decides what it is: a hello
-begins a handshake, anything else is a client's request.
+The listener never sends first. A connection that starts with a hello runs a handshake,
+and any other first line is a client's request.
 """
 
 from __future__ import annotations
@@ -49,9 +49,9 @@ if TYPE_CHECKING:
 def take_port(
     network: Network, name: str, address: str, factory: IProtocolFactory
 ) -> IListeningPort:
-    """Take a replica's port. Endpoints listen at once, whatever their Deferred says.
+    """Listen on a replica's address. These endpoints bind synchronously.
 
-    :raises StartError: somebody has it.
+    :raises StartError: the address cannot be bound.
     """
     outcome: list[IListeningPort | Failure] = []
     network.server(address).listen(factory).addBoth(outcome.append)
@@ -67,11 +67,11 @@ def take_port(
 
 
 class Listener:
-    """All connections to one replica's port.
+    """Accepts and tracks all connections to one replica's port.
 
-    :ivar factory: what the port's endpoint is given.
-    :ivar in_flight: requests that the responder was given and is not done with.
-    :ivar draining: no new requests are taken from outside the cluster.
+    :ivar factory: the protocol factory to listen with.
+    :ivar in_flight: the number of requests that the responder is still handling.
+    :ivar draining: whether new requests from outside the cluster are rejected.
     """
 
     def __init__(
@@ -82,10 +82,9 @@ class Listener:
         request_timeout: float,
         gate: Gate | None = None,
     ) -> None:
-        """
-        :param request_timeout: after so many seconds, and a grace, a request that has
-            no answer is answered with ``timeout``.
-        :param gate: the replica's; without one nothing holds it.
+        """:param request_timeout: a request with no result after this many seconds,
+            plus a grace period, gets a ``timeout`` error.
+        :param gate: the replica's fault gate. By default no faults are injected.
         """
         self.gate = gate if gate is not None else Gate("", seams.clock, logger)
         self.gate.on_heal(self._mend)
@@ -99,7 +98,7 @@ class Listener:
         self.outbox = Outbox()
         self.in_flight = 0
         self.draining = False
-        # In the order they came, which is that in which they are ended.
+        # Ordered by arrival, which is also the order in which they are closed.
         self._connections: dict[Conversation, str] = {}
         self._peers: dict[str, Conversation] = {}
         self._refusals = Refusals(logger, seams.clock)
@@ -116,7 +115,7 @@ class Listener:
         return len(self._connections)
 
     def refusal(self, *, trusted: bool) -> Refused | None:
-        """Why no request is taken at the moment, None if one is."""
+        """Return the error with which to reject new requests now, or None."""
         if self.draining and not trusted:
             return Refused("unavailable", "this replica is stopping; ask another")
         if self.in_flight >= REQUESTS_PER_REPLICA_MAX:
@@ -125,12 +124,14 @@ class Listener:
         return None
 
     def begin(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Give a request to the responder: it is in flight until it is answered."""
+        """Pass a request to the responder, and count it as in flight."""
         self.in_flight += 1
         return self.responder.call(request, caller)
 
     def admit(self, address: IAddress) -> Conversation | None:
-        """Make the protocol of a new connection, unless there are too many."""
+        """Create the protocol for a new connection, or return None if there are too
+        many.
+        """
         if self._aborted:
             return None
         host = str(getattr(address, "host", "local socket"))
@@ -147,11 +148,15 @@ class Listener:
         return conversation
 
     def _make_room(self) -> bool:
-        """See that one more connection fits: strangers must not keep members out."""
+        """Make room for a connection, so that untrusted clients cannot lock members
+        out.
+
+        :return: whether there is room.
+        """
         full = len(self._connections) >= CONNECTIONS_MAX
         if not full and not self._crowded():
             return True
-        # One that was cut off in this turn of the loop is still counted.
+        # A connection aborted in this reactor turn is still listed, so skip it.
         strangers = [
             conversation
             for conversation in self._connections
@@ -160,12 +165,13 @@ class Listener:
         if not full and len(strangers) < STRANGERS_WHEN_CROWDED:
             return True
         if strangers:
-            # The oldest one goes, since a member cannot be told before its hello.
+            # Evict the oldest. The newcomer may be a member that has not sent its hello
+            # yet.
             strangers[0].abort()
         return bool(strangers)
 
     def left(self, conversation: Conversation) -> None:
-        """A connection has ended."""
+        """Forget a connection that has ended."""
         host = self._connections.pop(conversation)
         peer = conversation.peer
         if peer is not None and self._peers.get(peer) is conversation:
@@ -180,10 +186,11 @@ class Listener:
                 waiting.callback(None)
 
     def unfinished(self, host: str, more: int) -> None:
-        """The unfinished lines of an address have so many bytes more, or fewer."""
+        """Adjust a host's total of buffered incomplete lines, and enforce its limit."""
         self._unfinished[host] += more
         if self._unfinished[host] > UNFINISHED_BYTES_PER_ADDRESS_MAX:
-            # Not whoever came last: a member may share the address with a stranger.
+            # Reject the largest, not the latest: a member may share an attacker's
+            # address.
             longest = max(
                 (each for each, at in self._connections.items() if at == host),
                 key=lambda conversation: conversation.unfinished_bytes,
@@ -191,7 +198,7 @@ class Listener:
             longest.turn_away("the unfinished lines of its address are too long")
 
     def peer_proven(self, conversation: Conversation, identity: Identity) -> None:
-        """A member has proved itself: what it said before it dialled again is old."""
+        """Register a member's connection, and abort its previous one."""
         former = self._peers.get(identity.replica)
         self._peers[identity.replica] = conversation
         if former is not None:
@@ -200,11 +207,11 @@ class Listener:
         self.responder.peer_connected(identity)
 
     def refused(self, who: str, reason: str) -> None:
-        """Log that ``who`` was turned away, unless that was the last word of it."""
+        """Log a rejected connection, unless it repeats the last one from ``source``."""
         self._refusals.note(who, reason)
 
     def answered(self) -> None:
-        """The responder is done with a request, whoever still waits for the answer."""
+        """Count a request as finished, whether or not its client still waits."""
         self.in_flight -= 1
         if self._drained and not self.in_flight:
             drained, self._drained = self._drained, []
@@ -212,7 +219,7 @@ class Listener:
                 waiting.callback(None)
 
     def drain(self) -> Deferred[None]:
-        """Refuse new requests; fire when those in flight have their answers."""
+        """Reject new requests, and fire when those in flight have finished."""
         self.draining = True
         if not self.in_flight:
             return succeed(None)
@@ -221,9 +228,9 @@ class Listener:
         return waiting
 
     def close(self) -> Deferred[None]:
-        """Close every connection once what was written to it has left.
+        """Close every connection after sending its buffered data.
 
-        One that does not take it is cut off after ``CLOSE_SECONDS_MAX``.
+        A connection that does not read its data is aborted after ``CLOSE_SECONDS_MAX``.
         """
         if not self._connections:
             return succeed(None)
@@ -234,19 +241,19 @@ class Listener:
         return waiting
 
     def abort(self) -> None:
-        """Cut every connection, as the end of a process does; take no more."""
+        """Abort every connection, as a crash would, and accept no more."""
         self._aborted = True
         self._stop_sweeping()
         for conversation in list(self._connections):
             conversation.abort()
 
     def _mend(self) -> None:
-        """Messages pass again."""
+        """Notify every connection that the isolation has ended."""
         for conversation in list(self._connections):
             conversation.mend()
 
     def _sweep(self) -> None:
-        """Look at the ages of everything, in place of a timer for each."""
+        """Check all connections for timeouts, instead of a timer for each."""
         self._sweeping = self.clock.callLater(LISTENER_SWEEP_SECONDS, self._sweep)
         now = self.clock.seconds()
         for conversation in list(self._connections):
@@ -266,7 +273,7 @@ class _Factory(Factory):
 
     @override
     def logPrefix(self) -> str:
-        """What Twisted's log says is "starting on" a port."""
+        """Return the name in Twisted's "starting on" log line."""
         return "replica port"
 
     @override

@@ -1,4 +1,4 @@
-"""The time that a leader stamps its commands with: that of its group's clocks."""
+"""The clock with which a leader timestamps commands, agreed within its group."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Stopwatch
 
 STRAY_SECONDS_MAX: Final = 60.0
-"""A wall clock that strays further from the group's is told of in the log."""
+"""Log a warning if the local wall clock differs from the group's by more than this."""
 
 JUMP_SECONDS_MAX: Final = KEY_SECONDS_MAX / 2
-"""A wall clock that jumps further ahead is not believed until the next start.
+"""Ignore a larger forward jump of the wall clock until the next start.
 
-All replicas of one machine have the same clock: one wrong year would end every session
-and forget every key. A machine that was paused may have missed some hours, though.
+Replicas on one machine share a clock, so a wrong year could expire every session and
+idempotency key. Jumps of some hours are accepted, as after a suspended machine resumes.
 """
 
 
 class LogTime:
-    """Unix time, carried on by the monotonic clock.
+    """Unix time, kept as an offset from the monotonic clock.
 
-    A leader takes the median of its members' wall clocks, once it has heard a
-    majority's, and tells its followers. So one wrong clock moves nobody's time. Who has
-    heard nobody goes by its own wall clock.
+    Once the leader knows the wall clocks of a majority, it takes their median and sends
+    it to its followers. A single wrong clock therefore has no effect. Until then a
+    replica uses its own wall clock.
     """
 
     def __init__(
@@ -39,9 +39,7 @@ class LogTime:
         wall: Callable[[], float],
         logger: Logger,
     ) -> None:
-        """
-        :param members: of the group, this one included.
-        """
+        """:param members: the size of the group, including this replica."""
         self._majority = majority(members)
         self._clock = clock
         self._wall = wall
@@ -52,39 +50,39 @@ class LogTime:
         self._stray = False
 
     def regroup(self, voters: tuple[str, ...]) -> None:
-        """Only the clocks of these count from now on."""
+        """Use only the clocks of these voters from now on."""
         self._majority = majority(len(voters))
         self._offsets = {v: self._offsets[v] for v in voters if v in self._offsets}
 
     def now(self) -> int:
-        """Unix seconds."""
+        """Return the group's time in Unix seconds."""
         return int(self._seconds())
 
     @property
     def now_ms(self) -> int:
-        """The same in milliseconds, for the followers."""
+        """The group's time in Unix milliseconds, which a leader sends to followers."""
         return int(self._seconds() * 1000)
 
     @property
     def wall_ms(self) -> int:
-        """What this machine's own clock says, unless it has jumped, for the leader."""
+        """The local wall clock without implausible jumps, for the leader."""
         return int((self._clock.seconds() + self._own_offset) * 1000)
 
     def heard(self, member: str, wall_ms: int) -> None:
-        """A follower has said what its clock says."""
+        """Record a follower's wall clock, and update the median."""
         self._offsets[member] = wall_ms / 1000 - self._clock.seconds()
         offsets = sorted([self._own_offset, *self._offsets.values()])
         if len(offsets) >= self._majority:
-            # Of two in the middle the earlier: log time cannot go back.
+            # Take the lower median, because time in the log can never be set back.
             self._agree(offsets[(len(offsets) - 1) // 2])
 
     def told(self, now_ms: int) -> None:
-        """The leader has said what the time is."""
+        """Adopt the time that the leader sent."""
         self._agree(now_ms / 1000 - self._clock.seconds())
 
     @property
     def _own_offset(self) -> float:
-        """Seconds from the monotonic clock to the wall clock, as far as believed."""
+        """The wall clock minus the monotonic clock, ignoring implausible jumps."""
         offset = self._wall() - self._clock.seconds()
         if offset <= self._latest + JUMP_SECONDS_MAX:
             self._own = offset
@@ -103,7 +101,7 @@ class LogTime:
         return self._clock.seconds() + self._offset
 
     def _note(self, than: str) -> None:
-        """Log that this machine's clock is not believed, or is again."""
+        """Warn once each time that the local wall clock strays from ``reference``."""
         strays = self._wall() - self._clock.seconds() - self._offset
         stray = abs(strays) > STRAY_SECONDS_MAX
         if stray and not self._stray:

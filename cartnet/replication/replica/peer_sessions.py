@@ -1,4 +1,4 @@
-"""Whom a replica meets, whom it lets in, and whose files count among them."""
+"""Accepts or rejects a replica's peers, and tracks whose files are admitted."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ if TYPE_CHECKING:
 
 
 class Meeting:
-    """One replica among the members of its group, once it has read its file.
+    """Manages one replica's relations with its peers, once its database is open.
 
-    It has the connections to them, and tells Raft who is there and whose words make
-    majorities.
+    It checks each peer's identity, drives the bootstrap, and tells Raft which peers are
+    connected and which count towards a majority.
 
-    :ivar contacts: whom it speaks with.
-    :ivar peers: its own connections to these.
+    :ivar peer_set: decides which peers to connect to.
+    :ivar peers: the outbound connections to those peers.
     """
 
     def __init__(
@@ -53,9 +53,8 @@ class Meeting:
         logger: Logger,
         failed: Callable[[Failure], None],
     ) -> None:
-        """
-        :param identity: what this replica says of itself, but for what changes.
-        :param failed: told when the disk has failed.
+        """:param identity: the constant part of this replica's identity.
+        :param on_failure: called when the disk fails or the database proves outdated.
         """
         self._membership = membership
         self._storage = storage
@@ -68,20 +67,20 @@ class Meeting:
         self._ticks_unfounded = 0
         self._files_told: dict[str, str] = {}
         self._missing = ""
-        # What each said in the hello of the connection that its messages come by.
+        # Each peer's epoch, from the handshake of its inbound connection.
         self._epochs: dict[str, int] = {}
         self.contacts = Contacts(self, membership, driver.raft, seams, logger)
         self.peers = self.contacts.peers
 
-    # --- life -----------------------------------------------------------------------
+    # --- life cycle -----------------------------------------------------------------
 
     def start(self) -> None:
-        """Begin to dial; a group of one is complete at once."""
+        """Connect to the peers. A group of one member bootstraps at once."""
         self.peers.start()
         self._found()
 
     def tick(self) -> None:
-        """See what is still to be done before the group is whole."""
+        """Advance the bootstrap and any version upgrade, and look up the group id."""
         if self._identity.group_id is None:
             with suppress(NotInMemory):
                 known = self._storage.glance(founding_id)
@@ -91,7 +90,7 @@ class Meeting:
             self._ask_for_founders()
 
     def regrouped(self) -> None:
-        """Follow the rosters; the latest is not written yet."""
+        """Adapt to a new cluster configuration, which may not be on disk yet."""
         raft = self._driver.raft
         if raft.rosters.latest.index:
             self._storage.mark(self._formation.epoch).addErrback(self._failed)
@@ -100,27 +99,28 @@ class Meeting:
         self._recount()
 
     def speaks(self, voter: str) -> int:
-        """The newest version that a member speaks, as far as this replica knows."""
+        """Return a member's newest known format version, or else the first version."""
         return self._formation.speaks(voter) or versions.FIRST
 
     def abort(self) -> None:
-        """Cut the connections to the members, at once."""
+        """Abort the outbound connections."""
         self.peers.abort()
 
     def close(self) -> None:
-        """Close the connections to the members once all is sent."""
+        """Close the outbound connections after sending their buffered data."""
         self.peers.close()
 
-    # --- who is who (peers.PeerEvents, and for the listener) -------------------------
+    # --- identity checks and peer events ---------------------------------------------
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
         return self._membership.secrets
 
     def identity(self) -> Identity:
-        """What this replica says of itself, now."""
+        """Return the identity that this replica currently presents in handshakes."""
         raft = self._driver.raft
-        # Only then: a release that knows no rosters refuses a hello with an address.
+        # Send the address only if needed: releases without membership changes reject
+        # it.
         may_be_unknown = raft.rosters.latest.index > 0 or raft.name not in raft.voters
         return msgspec.structs.replace(
             self._identity,
@@ -133,11 +133,11 @@ class Meeting:
         )
 
     def unwelcome(self, identity: Identity) -> str | None:
-        """Why a member that dials must not come in, None if it may."""
+        """Return the reason to reject an inbound peer, or None to accept it."""
         name, membership = identity.replica, self._membership
         mine = self.identity()
         if mine.supersedes(identity) and identity.speaks >= versions.ROSTERS:
-            return None  # The answer fences it, whatever its name and release.
+            return None  # Our reply will fence it, whatever its name and release.
         if identity.supersedes(mine):
             return self.mismatch(identity, None)
         known = self.contacts.address(name) or name in self._formation.founders
@@ -149,16 +149,16 @@ class Meeting:
         return self.mismatch(identity, None)
 
     def mismatch(self, identity: Identity, name: str | None) -> str | None:
-        """Why another replica cannot be a fellow member, None if it can.
+        """Return why a replica cannot be a member of this group, or None if it can.
 
-        :param name: who was dialled, None where it has dialled.
+        :param name: the member that was dialled, or None for an inbound connection.
         """
         mine = self.identity()
         if identity.supersedes(mine):
             return self._distrust(identity, name) or self._upgrading.too_old(identity)
         is_namesake = name is None and self.contacts.has_namesake(identity)
         if (identity.founders or mine.founders) and not is_namesake:
-            # Files say by now who is who: an address only says where, and may change.
+            # After bootstrap, file ids identify the members, and addresses may change.
             identity = msgspec.structs.replace(identity, members=mine.members)
         differs = peer_mismatch(mine, identity, name)
         if name not in (None, identity.replica) and identity.group == mine.group:
@@ -167,18 +167,19 @@ class Meeting:
                 " host's line lacks the `-` of a removed replica"
             )
         if mine.epoch and identity.life is None and identity.speaks >= versions.ROSTERS:
-            # Its brief hello: the proof may fence it. The whole hello is checked next.
+            # This is a brief hello. Go on, so that our proof can fence the peer. Its
+            # full hello is checked next.
             return differs
         return differs or self._upgrading.too_old(identity)
 
     def _distrust(self, identity: Identity, name: str | None) -> str | None:
-        """Say why a greater epoch must not fence this replica, None if it may.
+        """Return why a peer's greater epoch must not fence this replica, or None.
 
         Epochs come from clocks, so the hosts that a restore replaced may have the
         greater one. A restored group shares no file with them, and normally does not
         have their addresses.
 
-        :param name: who was dialled, None where it has dialled.
+        :param name: the member that was dialled, or None for an inbound connection.
         """
         formation = self._formation
         if not formation.epoch or name in self._membership.group.names:
@@ -186,14 +187,14 @@ class Meeting:
         if {*formation.founders.values()} & {*identity.founders.values()}:
             return None
         if name is not None and identity.life is None:
-            return None  # A brief hello names no files; the whole one is checked next.
+            return None  # A brief hello lists no files. The full one is checked next.
         return (
             f"{identity.replica} belongs to another restore or recovery of group"
             f" {identity.group}, with a later date: stop the outdated cluster"
         )
 
     def peer_connected(self, identity: Identity) -> None:
-        """A member has dialled this replica."""
+        """Handle an authenticated inbound connection from a member."""
         self._epochs[identity.replica] = identity.epoch
         if not self._passes_fence(identity):
             return
@@ -202,7 +203,7 @@ class Meeting:
         self.peers.peer_called(identity.replica)
 
     def peer_up(self, name: str, identity: Identity) -> None:
-        """This replica's own connection to a member is proven."""
+        """Handle an authenticated outbound connection to a member."""
         if not self._passes_fence(identity):
             return
         self._meet(identity, answered=True)
@@ -210,21 +211,22 @@ class Meeting:
         self._tell_whom_it_met()
 
     def peer_lost(self, name: str) -> None:
-        """This replica's own connection to a member is gone."""
+        """Handle the loss of the outbound connection to a member."""
         self._formation.lost(name)
         self._driver.tell(lambda raft: raft.peer_disconnected(name))
 
     def peer_absent(self, name: str) -> None:
-        """A member closed its connection and does not lead where it listened."""
+        """Handle signs that a member has crashed, which speed up the next election."""
         if self._driver.raft.leader == name:
             self._logger.info("the leader {name} has crashed", name=name)
         self._driver.tell(lambda raft: raft.leader_crashed(name))
 
     def peer_message(self, sender: str, message: PeerMessage) -> None:
-        """A member has sent a message of Raft's.
+        """Pass a Raft message from a member to the driver.
 
-        Whoever sends one knows the founders, or soon will. Where they are not known
-        here it is asked for them; the message is dropped, and Raft repeats itself.
+        If this replica does not know the admitted files yet, it drops the message and
+        reconnects to the sender, whose handshake will list them. Raft retransmits the
+        message.
         """
         if not self._formation.founders:
             self.contacts.called(sender)
@@ -236,9 +238,10 @@ class Meeting:
             self._driver.receive(sender, message)
 
     def _passes_fence(self, identity: Identity) -> bool:
-        """Whether a proven replica is to be met: not across a restore or recovery.
+        """Return whether a peer is on the same side of any restore or recovery.
 
-        Of two that have data, the one from before it begins anew, by this very hello.
+        If the peer has the greater epoch and this replica has data, this replica is
+        fenced: it stops, so that it can start again with an empty file.
         """
         formation = self._formation
         if self._driver.stopped:
@@ -270,10 +273,10 @@ class Meeting:
             self._driver.tell(lambda raft: raft.has_new_file(identity.replica))
 
     def upgraded(self, version: int) -> None:
-        """The group speaks a version, as far as this replica has applied its log.
+        """Handle the format version that this replica's applied log has reached.
 
-        Whoever cannot follow may have been let in before that was known here. This
-        replica ends its connection to it, so as to send it nothing that it cannot read.
+        A peer that is too old for it may have connected earlier. Reconnecting makes the
+        handshake reject that peer, so it is sent nothing that it cannot read.
         """
         self._upgrading.speaks(version)
         for name in self._driver.raft.others:
@@ -281,10 +284,10 @@ class Meeting:
             if speaks is not None and speaks < version:
                 self.peers.dial_anew(name)
 
-    # --- how the group forms --------------------------------------------------------
+    # --- bootstrap ------------------------------------------------------------------
 
     def _ask_for_founders(self) -> None:
-        """Say hello again now and then: what the others are may have changed since."""
+        """Repeat the handshakes periodically, because the peers' state may change."""
         self._ticks_unfounded += 1
         if self._ticks_unfounded * TICK_SECONDS >= HELLO_AGAIN_SECONDS:
             self._ticks_unfounded = 0
@@ -300,14 +303,14 @@ class Meeting:
             )
 
     def _tell_whom_it_met(self) -> None:
-        """Say hello again at once when all have answered: the others wait for that."""
+        """Repeat the handshakes once all peers have replied, to announce their ids."""
         formation = self._formation
         if formation.has_met_all and formation.files_met != self._files_told:
             self._files_told = formation.files_met
             self.peers.dial_anew()
 
     def _found(self) -> None:
-        """Become one of the group's founders, if it can be known who they are."""
+        """Store the admitted file ids, if the bootstrap can decide on them now."""
         founders = self._formation.found()
         if founders is None:
             return
@@ -321,13 +324,14 @@ class Meeting:
         kept.addCallback(self._founded).addErrback(self._failed)
 
     def _founded(self, _: object) -> None:
-        """The founders are on the disk."""
+        """Complete the bootstrap, now that the admitted file ids are on disk."""
         if self._driver.stopped:
             return
         self._formation.kept(self._formation.founders)
         self.regrouped()
         if self._formation.epoch:
-            self.peers.begin_anew()  # Nobody listens to who has said another epoch.
+            # Peers ignore connections made under another epoch.
+            self.peers.begin_anew()
         if self._formation.admitted:
             self._logger.info("the group has formed: all its members have met")
             self._driver.tell(lambda raft: raft.admit())
@@ -337,20 +341,20 @@ class Meeting:
                 " others have brought it up to date and admitted it"
             )
 
-    # --- files that were lost -------------------------------------------------------
+    # --- admission of new files -----------------------------------------------------
 
     def _recount(self) -> None:
-        """Tell Raft whose words make majorities."""
+        """Tell Raft which peers count towards a majority."""
         raft = self._driver.raft
         for name in raft.others:
             raft.count(name, counts=self._formation.counts(name))
         if self._formation.note_lives():
-            # Ahead of all that will rely on them: writes keep their order.
+            # Writes are ordered, so this reaches the disk before anything relies on it.
             kept = self._storage.write(Write(lives=self._formation.lives))
             kept.addErrback(self._failed)
 
     def file_admitted(self, admitted: Admitted) -> None:
-        """A member's new file counts from now on."""
+        """Handle the admission of a member's new file."""
         formation = self._formation
         formation.kept({**formation.founders, admitted.name: admitted.file_id})
         self._logger.info("the new file of {name} is admitted", name=admitted.name)
@@ -359,7 +363,7 @@ class Meeting:
             self._driver.tell(lambda raft: raft.admit(admitted.term))
 
     def installed(self, last_index: int, founders: dict[str, str]) -> None:
-        """A snapshot was installed; ``founders`` came with it."""
+        """Adopt the admitted file ids that came with an installed snapshot."""
         formation = self._formation
         self._logger.info("installed a snapshot at {index}", index=last_index)
         if founders:

@@ -1,8 +1,9 @@
-"""Whom a replica keeps a connection to, and where they are.
+"""Decides which peers a replica connects to, and at which addresses.
 
-Contacts are the members, and guests: whoever else of the group is there. A guest may
-be a removed replica, one that is not added yet, or a leader that was added while this
-replica was away. Guests get the log and answers like members, until a dial fails.
+The peers are the group's members, plus any non-member that makes contact. That may be a
+removed replica, one that is not added yet, or a leader that was added while this
+replica was down. A non-member gets the log and replies like a member, until an attempt
+to connect to it fails.
 """
 
 from __future__ import annotations
@@ -23,9 +24,9 @@ if TYPE_CHECKING:
 
 
 class Contacts:
-    """Keeps one replica's connections and its Raft's ``others`` in step.
+    """Keeps a replica's outbound connections in step with ``Raft.others``.
 
-    :ivar peers: the connections.
+    :ivar peers: the outbound connections.
     """
 
     def __init__(
@@ -46,7 +47,7 @@ class Contacts:
         raft.know(*group.names)
 
     def address(self, name: str) -> str:
-        """Say where a replica is; empty where that is not known."""
+        """Return a replica's address, or an empty string if it is unknown."""
         return (
             self._configured.get(name)
             or self._said.get(name)
@@ -54,19 +55,19 @@ class Contacts:
         )
 
     def has_namesake(self, identity: Identity) -> bool:
-        """Whether another file answers where the configuration has this replica."""
+        """Return whether another file answers at this name's configured address."""
         file = self.peers.file_of(identity.replica)
         is_other = file not in (None, identity.file)
         return is_other and identity.replica in self._configured
 
     def called(self, name: str, address: str = "") -> None:
-        """A proven replica is heard from, which may have said where it is."""
+        """Connect back to an authenticated replica, at ``address`` if it gave one."""
         if address:
             self._said[name] = address
         self._reach(name)
 
     def regrouped(self) -> None:
-        """Reach whoever the rosters name."""
+        """Connect to every member of the applied and latest configurations."""
         self._logged |= self._members
         for name in (*self._members, *self._raft.others):
             self._reach(name)
@@ -82,12 +83,13 @@ class Contacts:
         if name == self._raft.name or not address:
             return
         if self._book is not None:
-            self._book.note(name, address)  # TLS asks it whose certificate to expect.
+            self._book.note(name, address)  # TLS looks up the expected name there.
         self._raft.know(name)
         self.peers.add(Member(name, address))
 
     def _unreached(self, name: str) -> None:
-        # The rosters of a new file may be long past: it needs the configuration's.
+        # A file that is not admitted may know only old members, so keep trying those in
+        # the configuration file.
         seeks = name in self._configured and not self._raft.admitted
         if name not in self._members and not seeks:
             self.peers.drop(name)

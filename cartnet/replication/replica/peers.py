@@ -1,4 +1,4 @@
-"""This replica's own connections to the other members: its messages leave by them."""
+"""A replica's outbound connections, which carry its Raft messages to its peers."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ if TYPE_CHECKING:
 
 
 def _is_absent(failure: Failure) -> bool:
-    """Whether a dial's failure tells of the member; a hang or a cut does not."""
+    """Return whether a failed dial suggests a crash, not a hang or a partition."""
     why = failure.value
-    # The port of a dying process takes a connection, and resets it a moment later.
+    # The port of a dying process accepts a connection, then resets it.
     if isinstance(why, error.ConnectError) and why.osError == errno.ECONNRESET:
         return True
     return isinstance(
@@ -44,30 +44,32 @@ def _is_absent(failure: Failure) -> bool:
 
 
 class PeerEvents(Protocol):
-    """What the connections tell their replica."""
+    """The callbacks from the outbound connections to their replica."""
 
     @property
     def secrets(self) -> tuple[bytes, ...]: ...
 
     def identity(self) -> Identity:
-        """What this replica says of itself, now."""
+        """Return the identity that this replica currently presents in handshakes."""
 
     def mismatch(self, identity: Identity, name: str) -> str | None:
-        """Why who answers cannot be the member ``name``, None if it can."""
+        """Return why the replica that answered cannot be ``name``, or None."""
 
     def peer_up(self, name: str, identity: Identity) -> None:
-        """A connection to ``name`` is proven: messages reach it."""
+        """Handle an authenticated connection to ``name``."""
 
     def peer_lost(self, name: str) -> None:
-        """The connection to ``name`` is gone, and with it what was on its way."""
+        """Handle a lost connection to ``name``. Messages in flight may be lost."""
 
     def peer_absent(self, name: str) -> None:
-        """``name`` closed the connection, and does not lead where it listened: a hint
-        that its process has crashed."""
+        """Handle a hint that the process of ``name`` has crashed.
+
+        It closed the connection, and no leader answers at its address.
+        """
 
 
 class Peers:
-    """One connection to each other member, made again whenever it is lost."""
+    """Keeps one connection to each peer, and reconnects whenever it is lost."""
 
     def __init__(
         self,
@@ -78,9 +80,8 @@ class Peers:
         logger: Logger,
         unreached: Callable[[str], None] = lambda _: None,
     ) -> None:
-        """
-        :param group: whom to begin with.
-        :param unreached: told to whom a dial has failed.
+        """:param group: the initial members.
+        :param on_unreachable: called with a peer's name when connecting to it fails.
         """
         self._events = events
         self._make = partial(_Peer, events, seams, logger, unreached)
@@ -93,12 +94,12 @@ class Peers:
         self._last: tuple[PeerMessage | None, bytes] = (None, b"")
 
     def start(self) -> None:
-        """Begin to dial."""
+        """Start connecting to all peers."""
         for peer in list(self._peers.values()):
             peer.dial()
 
     def add(self, member: Member) -> None:
-        """Keep a connection to one more, or to one at another address."""
+        """Add a peer, or reconnect to a known one whose address has changed."""
         known = self._peers.get(member.name)
         if not self._ended and (known is None or known.member != member):
             self.drop(member.name)
@@ -106,71 +107,68 @@ class Peers:
             peer.dial()
 
     def drop(self, name: str) -> None:
-        """Cut the connection to one, and dial it no more."""
+        """Abort the connection to a peer, and stop reconnecting."""
         peer = self._peers.pop(name, None)
         if peer is not None:
             peer.end(Connection.abort)
             self._events.peer_lost(name)
 
     def file_of(self, name: str) -> str | None:
-        """The file of the one that has answered, None without a connection."""
+        """Return a connected peer's file id, or None if it is not connected."""
         peer = self._peers.get(name)
         return peer.connection.peer.file if peer and peer.connection else None
 
     def begin_anew(self) -> None:
-        """Say hello to all again, also where a hello is under way."""
+        """Reconnect to all peers, abandoning any handshakes in progress."""
         for name, peer in list(self._peers.items()):
             self.drop(name)
             self.add(peer.member)
 
     def send(self, name: str, message: PeerMessage) -> bool:
-        """Send a message; say whether it is on its way.
+        """Send a message, and return whether it was written.
 
-        Where there is no connection, or the other side does not read, it is dropped.
+        The message is dropped if the peer is disconnected or its send buffer is full.
         """
         peer = self._peers.get(name)
         connection = None if peer is None else peer.connection
         if connection is None or connection.unsent_bytes > SEND_BUFFER_BYTES_MAX:
             return False
-        if self._last[0] is not message:  # What goes to several is encoded once.
+        if self._last[0] is not message:  # Encode a broadcast only once.
             self._last = (message, encode_message(message))
         connection.send(self._last[1])
         return True
 
     def dial_anew(self, *names: str) -> None:
-        """Say hello again, and hear what these members say of themselves by now.
-
-        By default all.
-        """
+        """Reconnect to the named peers, or to all, to exchange current identities."""
         for name in names or list(self._peers):
             if name in self._peers:
                 self._peers[name].dial_anew()
 
     def peer_called(self, name: str) -> None:
-        """A member has dialled this replica: it is there again, so do not wait."""
+        """Skip the reconnection delay, because the peer has just connected to us."""
         peer = self._peers.get(name)
         if peer is not None and peer.connection is None:
             peer.dial()
 
     def abort(self) -> None:
-        """Close at once."""
+        """Abort all connections."""
         self._ended = True
         for peer in self._peers.values():
             peer.end(Connection.abort)
 
     def close(self) -> None:
-        """Close once all is sent."""
+        """Close all connections after sending their buffered data."""
         self._ended = True
         for peer in self._peers.values():
             peer.end(Connection.close)
 
 
 def _nothing_to_hear(line: bytes) -> None:
-    """A peer answers on its own connection; what comes back on this one is ignored."""
+    """Ignore a line. A peer replies on its own outbound connection."""
 
 
 class _Peer:
-    """The connection to one member, and the attempts to make it."""
+    """The outbound connection to one peer, reconnecting with exponential backoff."""
 
     def __init__(
         self,
@@ -195,7 +193,7 @@ class _Peer:
         self._ended = False
 
     def dial(self) -> None:
-        """Connect now, unless an attempt is under way."""
+        """Connect now, unless an attempt is in progress."""
         if self._ended or self._dialling is not None:
             return
         self._stop_waiting()
@@ -218,7 +216,7 @@ class _Peer:
         self._dialling.addCallbacks(self._proven, self._failed)
 
     def dial_anew(self) -> None:
-        """Put another connection in the place of one that stands."""
+        """Close the current connection, if any, and open a new one."""
         connection, self.connection = self.connection, None
         if connection is not None:
             connection.close()
@@ -226,7 +224,7 @@ class _Peer:
         self.dial()
 
     def end(self, close: Callable[[Connection], None]) -> None:
-        """Dial no more, and close what there is."""
+        """Stop reconnecting, and end the current connection with ``close``."""
         self._ended = True
         self._stop_waiting()
         if self._dialling is not None:
@@ -250,7 +248,7 @@ class _Peer:
         self.connection = None
         self._logger.info("lost the connection to {name}", name=self.member.name)
         self._events.peer_lost(self.member.name)
-        # An attempt at once tells a crash from a cut connection.
+        # An immediate attempt distinguishes a crash from a broken connection.
         self._just_lost = True
         self.dial()
 
@@ -260,7 +258,7 @@ class _Peer:
             return
         just_lost, self._just_lost = self._just_lost, False
         if failure.check(NotYet):
-            # It dials, too, once it is ready, which ends the wait for it.
+            # The peer connects to us once it is ready, which cuts the delay short.
             self._note_refusal(str(failure.value), self._logger.info)
         elif failure.check(HelloRefused):
             self._seconds = RECONNECT_SECONDS_MAX

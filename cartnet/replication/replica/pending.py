@@ -1,4 +1,4 @@
-"""Proposals and reads that wait for the log, and what they are told in the end."""
+"""Tracks the proposals and reads that wait for the log, and completes them."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ if TYPE_CHECKING:
 
 
 class Proposals:
-    """Commands from the moment they are asked for to the machine's answer (S10).
+    """Tracks each command from its submission to its result (S10).
 
-    :ivar answered: how many have had the machine's answer, and
-    :ivar latencies: how long that took.
+    :ivar completed_count: how many commands got a result from the state machine.
+    :ivar latencies: how long those commands took.
     """
 
     def __init__(self, clock: IReactorTime, timeout: float) -> None:
@@ -35,7 +35,7 @@ class Proposals:
         self._timeout = timeout
         self.answered = 0
         self.latencies = Latencies()
-        # Each with the instant at which it was asked for.
+        # (payload, deferred, submission time) of the commands not in the log yet.
         self.waiting: list[tuple[Raw, Deferred[Any], float]] = []
         self._in_log: dict[int, tuple[int, Deferred[Any], float]] = {}
         self._of_lost_office: dict[int, list[tuple[int, Deferred[Any], float]]] = {}
@@ -45,7 +45,7 @@ class Proposals:
         return len(self.waiting) + len(self._in_log) + len(self._of_lost_office)
 
     def add(self, payload: Raw) -> Deferred[Any]:
-        """Take a command that the next drain will propose.
+        """Queue a command, for the driver to propose in its next round.
 
         :raises Refused: ``overloaded``.
         """
@@ -61,23 +61,24 @@ class Proposals:
         return answered
 
     def payloads(self) -> list[Raw]:
-        """What waits to be proposed now; whoever was answered meanwhile does not."""
+        """Return the queued commands, after dropping those that timed out."""
         self.waiting = [each for each in self.waiting if not each[1].called]
         return [payload for payload, _, _ in self.waiting]
 
     def proposed(self, first_index: int, term: int) -> None:
-        """All that waited are in the log now, from ``first_index`` on."""
+        """Record that the queued commands are in the log from ``first_index`` on."""
         for index, (_, answered, since) in enumerate(self.waiting, first_index):
             former = self._in_log.get(index)
             if former is not None:
-                # Proposed here in an office that was lost, and gone from this log.
-                # Another replica may still have it: only what is applied decides.
+                # Proposed in an earlier term and since overwritten in this log. Another
+                # replica may still commit it, so wait for what is applied at this
+                # index.
                 self._of_lost_office.setdefault(index, []).append(former)
             self._in_log[index] = (term, answered, since)
         self.waiting.clear()
 
     def appended(self, index: int, term: int) -> Deferred[Any]:
-        """Wait for an entry that was put into the log past those that wait."""
+        """Return a Deferred for an entry that bypassed the queue into the log."""
         answered: Deferred[Any] = Deferred()
         now = self._clock.seconds()
         if index in self._in_log:
@@ -87,7 +88,7 @@ class Proposals:
         return answered
 
     def applied(self, entries: Iterable[Applied]) -> None:
-        """Entries have been applied: tell whoever proposed for their indexes."""
+        """Complete the proposals at the indexes of these applied entries."""
         if not self._in_log:
             return
         now = self._clock.seconds()
@@ -104,12 +105,15 @@ class Proposals:
                     self.latencies.add(now, now - since)
                     answered.callback(entry.answer)
                 else:
-                    # Another term's entry is there: this one never will be.
+                    # Another term's entry took the index, so this one never commits.
                     lost = "the leader changed before it was replicated"
                     answered.errback(Failure(Refused("unavailable", lost)))
 
     def passed(self, last_index: int) -> None:
-        """A snapshot holds what became of the entries up to an index, not who asked."""
+        """Fail the proposals up to ``last_index`` as having an unknown outcome.
+
+        This is needed after a snapshot, which does not contain their results.
+        """
         for index in [index for index in self._in_log if index <= last_index]:
             proposed = [*self._of_lost_office.pop(index, ()), self._in_log.pop(index)]
             for _, answered, _ in proposed:
@@ -123,14 +127,14 @@ class Proposals:
         )
 
     def refuse_waiting(self, not_leader: Callable[[], Refused]) -> None:
-        """The office is lost: what is in no log was not done."""
+        """Fail the queued commands. They never reached a log, so had no effect."""
         waiting, self.waiting = self.waiting, []
         for _, answered, _ in waiting:
             if not answered.called:
                 answered.errback(Failure(not_leader()))
 
     def expire(self) -> None:
-        """Answer what has waited for too long: it may still be done, or be done."""
+        """Fail overdue proposals with ``timeout``. They may still take effect."""
         now = self._clock.seconds()
         while self._deadlines and self._deadlines[0][0] <= now:
             _, answered = self._deadlines.popleft()
@@ -152,13 +156,13 @@ class _Read:
 
 @dataclass
 class Queries:
-    """Reads that run together, in one job and over one moment of the file."""
+    """Reads that run in one job, against one consistent view of the database."""
 
     reads: list[_Read]
     results: list[Any] = field(default_factory=list)
 
     def run(self, tables: Tables) -> None:
-        """In the reader's thread: one failing query fails its own read alone."""
+        """Run the queries in the reader thread. A failure affects only its read."""
         for read in self.reads:
             try:
                 self.results.append(read.query(tables))
@@ -172,9 +176,9 @@ class Queries:
 
 
 class Reads:
-    """Reads from the moment they are asked for to their rows (read-index, 6.4).
+    """Tracks each linearizable read until its result (ReadIndex, thesis 6.4).
 
-    One job reads at a time; what is asked for meanwhile shares the next.
+    Only one batch runs at a time. Reads that become ready meanwhile share the next.
     """
 
     def __init__(
@@ -183,9 +187,7 @@ class Reads:
         timeout: float,
         glance: Callable[[Callable[[Tables], Any]], Any],
     ) -> None:
-        """
-        :param glance: runs a query at once where memory is enough for it.
-        """
+        """:param read_cached: runs a query synchronously, or raises ``NotInMemory``."""
         self._clock = clock
         self._timeout = timeout
         self._glance = glance
@@ -205,7 +207,7 @@ class Reads:
         )
 
     def add(self, query: Callable[[Tables], Any]) -> tuple[int, Deferred[Any]]:
-        """Take a query; return the ticket to confirm it by.
+        """Queue a query. Return its confirmation ticket and its Deferred.
 
         :raises Refused: ``overloaded``.
         """
@@ -221,13 +223,13 @@ class Reads:
         return self._ticket, answered
 
     def confirmed(self, ticket: int, read_index: int) -> None:
-        """The replica led when the read came; the read may see ``read_index``."""
+        """Record confirmed leadership: the read may run at ``read_index``."""
         read = self._unconfirmed.pop(ticket, None)
         if read is not None:
             heappush(self._confirmed, (read_index, ticket, read))
 
     def applied(self, index: int) -> None:
-        """Run what may see this index: at once, or with the next job."""
+        """Run the reads that waited for ``index``, or queue them on a cache miss."""
         while self._confirmed and self._confirmed[0][0] <= index:
             read = heappop(self._confirmed)[2]
             if read.answered.called:
@@ -242,7 +244,7 @@ class Reads:
             read.answered.callback(result)
 
     def take_runnable(self) -> Queries | None:
-        """The reads to run now, None where there are none or others run."""
+        """Return the next batch, or None if it is empty or another is running."""
         if self._running or not self._runnable:
             return None
         queries = Queries([read for read in self._runnable if not read.answered.called])
@@ -254,14 +256,14 @@ class Reads:
         self._running = 0
 
     def refuse_unconfirmed(self, not_leader: Callable[[], Refused]) -> None:
-        """The office is lost: whether it was held when these came is not known."""
+        """Fail the unconfirmed reads, because leadership was lost."""
         unconfirmed, self._unconfirmed = self._unconfirmed, {}
         for read in unconfirmed.values():
             if not read.answered.called:
                 read.answered.errback(Failure(not_leader()))
 
     def refuse_all(self, why: Callable[[], Refused]) -> None:
-        """Nothing may be read any more: refuse all that does not run already."""
+        """Fail every read that is not running yet."""
         self.refuse_unconfirmed(why)
         refused = [read for _, _, read in self._confirmed] + self._runnable
         self._confirmed, self._runnable = [], []
@@ -270,7 +272,7 @@ class Reads:
                 read.answered.errback(Failure(why()))
 
     def expire(self) -> None:
-        """Answer what has waited for too long; a read does nothing, so: refused."""
+        """Fail overdue reads. They have no effect, so the error is ``unavailable``."""
         now = self._clock.seconds()
         while self._deadlines and (
             self._deadlines[0][0] <= now or self._deadlines[0][1].called

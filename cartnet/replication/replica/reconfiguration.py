@@ -1,8 +1,9 @@
-"""How a leader changes who counts: one entry at a time (chapter 4).
+"""Membership changes, which the leader makes one entry at a time (thesis ch. 4).
 
-A replica is added in three: a roster names it as a learner, an admission lets its file
-in, a roster makes it a voter. An operator asks for the first, and whoever leads sees
-to the others. Removing is one roster. A member that lost its file needs an admission.
+Adding a replica takes three log entries: one makes it a learner, one admits its file,
+and one promotes it to a voter. An operator requests the first, and the current leader
+appends the others automatically. Removing a replica takes one entry. A member that has
+lost its file needs only an admission.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ if TYPE_CHECKING:
 
 
 class Changing:
-    """One replica's part in the changes of its group's members."""
+    """Handles membership requests, and admits and promotes caught-up replicas."""
 
     def __init__(
         self,
@@ -55,15 +56,16 @@ class Changing:
         self._logger = logger
         self._told_index = 0
         self._commits: deque[int] = deque(maxlen=membership.ticks.heartbeat)
-        # By term and file of a learner: the entry that it has to acknowledge.
+        # The log index that a learner must acknowledge, by (term, file id).
         self._awaited: dict[tuple[int, str], int] = {}
 
-    # --- what is asked for ----------------------------------------------------------
+    # --- requests -------------------------------------------------------------------
 
     def seats(self) -> Seats:
-        """Say who the members are, as far as this replica has applied its log.
+        """Return the members according to this replica's applied log.
 
-        :raises Refused: ``unavailable``: a new file knows only who they once were.
+        :raises Refused: ``unavailable`` until this replica is admitted, because its
+            view may be out of date.
         """
         if not self._raft.admitted:
             raise Refused("unavailable", f"{self._raft.name} is not admitted yet")
@@ -77,9 +79,9 @@ class Changing:
         )
 
     def add(self, name: str, address: str) -> Deferred[Seats]:
-        """Make a replica a learner; fires once that is applied. Safe to repeat.
+        """Add a learner, and fire once the change is applied. Idempotent.
 
-        :raises Refused: it was not done.
+        :raises Refused: the change was rejected and had no effect.
         """
         try:
             socket = place(*split(address))
@@ -106,9 +108,9 @@ class Changing:
         return self._change(members, (*roster.learners, name), roster.places + 1)
 
     def remove(self, name: str) -> Deferred[Seats]:
-        """Take a member out; fires once that is applied. Safe to repeat.
+        """Remove a member, and fire once the change is applied. Idempotent.
 
-        :raises Refused: it was not done.
+        :raises Refused: the change was rejected and had no effect.
         """
         roster = self._settled()
         if self._membership.was_removed(name, roster):
@@ -130,7 +132,7 @@ class Changing:
         return self._change(members, _without(name, roster.learners), roster.places)
 
     def _settled(self) -> Roster:
-        """Return the roster, where it is committed and this replica may change it."""
+        """Return the committed configuration, or raise if it cannot change now."""
         self._driver.check_undisputed()
         if not self._raft.leads:
             raise self._not_leader()
@@ -160,10 +162,10 @@ class Changing:
         roster = Roster(members, learners, places, self._raft.log.last_index + 1)
         return self._driver.change(roster).addCallback(lambda _: self.seats())
 
-    # --- what goes by itself --------------------------------------------------------
+    # --- automatic steps ------------------------------------------------------------
 
     def tell(self) -> None:
-        """Tell the log file and the process of a roster that has been applied."""
+        """Log a newly applied configuration, and update the process's view of it."""
         roster, book = self._raft.applied_roster, self._membership.book
         if roster.index == self._told_index or not self._raft.admitted:
             return
@@ -177,7 +179,7 @@ class Changing:
             book.learn(self._membership.group.name, self.seats())
 
     def tick(self) -> None:
-        """As the leader, take the next step for a member that does not vote yet."""
+        """On the leader, admit or promote any member that has caught up."""
         raft = self._raft
         roster = raft.rosters.latest
         if not roster.learners:
@@ -206,8 +208,10 @@ class Changing:
         )
 
     def _keeps_up(self, name: str) -> bool:
-        """Whether it holds what was committed a heartbeat ago: under load, one that no
-        majority waits for may never hold the newest."""
+        """Return whether a member has what was committed one heartbeat ago.
+
+        Under load, a member that no majority waits for may never have the newest entry.
+        """
         return self._is_heard(name) and self._raft.match_index(name) >= self._commits[0]
 
     def _admit(self, name: str, file_id: str) -> None:
@@ -215,10 +219,11 @@ class Changing:
         self._driver.tell(lambda raft: raft.change(Admission(name, file_id)))
 
     def _knows_that_it_counts(self, name: str) -> bool:
-        """Whether a learner would vote even after a power cut; else see to that.
+        """Return whether a learner has its own admission committed on its disk.
 
-        Its vote may be needed to elect the leader that could tell it of its admission.
-        An entry from after that commit takes the commit index to its disk.
+        Otherwise it would not vote after a power cut, although its vote may be needed
+        to elect the leader that could tell it. To get there, propose a no-op entry:
+        storing that also stores the commit index.
         """
         raft = self._raft
         if name in raft.uncounted:

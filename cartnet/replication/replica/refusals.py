@@ -1,5 +1,7 @@
-"""Who was turned away, and why: logged once, not as often as they come again, and no
-more than so many a minute, since whoever is turned away chooses the name and the fault.
+"""Logs rejected connections, without letting a remote party flood the log.
+
+A repeated rejection is logged once. There is also a rate limit, because the remote
+party can vary both its name and the reason.
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Refusals:
-    """Remembers the last reason for each who was turned away."""
+    """Logs rejections, and remembers the last reason for each source."""
 
     def __init__(self, logger: Logger, clock: IReactorTime) -> None:
         self._logger = logger
@@ -24,7 +26,7 @@ class Refusals:
         self._reasons: dict[str, str] = {}
 
     def note(self, who: str, reason: str) -> None:
-        """Log that ``who`` was turned away, unless that was the last word of it."""
+        """Log a rejection, unless it repeats the last one from ``source``."""
         if self.is_news(who, reason):
             self._logger.warn(
                 "turned {who} away: {reason}",
@@ -33,7 +35,7 @@ class Refusals:
             )
 
     def is_news(self, who: str, reason: str) -> bool:
-        """Remember a refusal; say whether to log it, as another than the last one."""
+        """Return whether a rejection is new and within the rate limit."""
         if self._reasons.get(who) == reason or not self._ration.admits():
             return False
         self._reasons.pop(who, None)
@@ -43,5 +45,5 @@ class Refusals:
         return True
 
     def forget(self, who: str) -> None:
-        """Whoever it is was let in."""
+        """Forget a source that has now been accepted."""
         self._reasons.pop(who, None)

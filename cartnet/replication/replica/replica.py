@@ -1,4 +1,4 @@
-"""One member of one group, alive: its file, Raft, port, peers and calls."""
+"""A running replica, which owns its database, Raft node, port and handler."""
 
 from __future__ import annotations
 
@@ -67,18 +67,20 @@ T = TypeVar("T")
 _encode = msgspec.json.Encoder().encode
 
 MakeCalls: TypeAlias = "Callable[[Store, Callable[[Failure], None]], Calls]"
-"""Makes a group's calls over its objects; the second is told of a broken belief."""
+"""Creates a group's request handler from its store and a fatal-error callback."""
 
 
 class Replica:
-    """One incarnation: claimed, started, then stopped or crashed, once.
+    """One incarnation of a replica: claimed, started, then stopped or crashed.
 
-    :ivar begins_anew: once it has failed, another one starts at once.
-    :ivar tries_again: once it has failed, another one starts after a pause.
-    :ivar file_is_lost: its file is set aside at its end.
-    :ivar waits: what it waits for before it is started, if anything.
-    :ivar failed: fires, with the reason, when it has to stop by itself.
-    :ivar gate: where it can be paused and isolated.
+    An instance cannot be restarted. The supervisor creates a new one.
+
+    :ivar restart_at_once: after a failure, the supervisor should restart it at once.
+    :ivar restart_later: after a failure, it should be restarted after a delay.
+    :ivar must_quarantine: its database is quarantined when it ends.
+    :ivar waits: a description of what its start is waiting for, if anything.
+    :ivar failed: fires with the reason when the replica has to stop by itself.
+    :ivar gate: the fault gate, which can pause or isolate it.
     :ivar settles: see :class:`~cartnet.replication.objects.store.Store`.
     """
 
@@ -97,14 +99,12 @@ class Replica:
         started: Callable[[], None] | None = None,
         gate: Gate | None = None,
     ) -> None:
-        """
-        :param make_calls: makes what this kind of group answers.
-        :param supervise: does what another process asks of this one's supervisor.
-        :param recounts: what one replica of the process at a time counts its tables
-            under.
-        :param clients: how it reaches other groups; they end with it.
-        :param started: called once it takes part.
-        :param gate: what ``seams`` and ``clients`` are behind, if anything.
+        """:param make_handler: creates the request handler for this kind of group.
+        :param supervise: forwards a ``supervise`` request to this process's supervisor.
+        :param scrub_lock: ensures that only one replica per process scrubs at a time.
+        :param clients: its clients of other groups, which are stopped with it.
+        :param started: called once the replica is running.
+        :param gate: the fault gate that the environment and ``clients`` use, if any.
         """
         self.membership = membership
         self.name = membership.name
@@ -134,22 +134,22 @@ class Replica:
             self, seams, logger, membership.request_timeout, self.gate
         )
 
-    # --- life -----------------------------------------------------------------------
+    # --- life cycle -----------------------------------------------------------------
 
     @property
     def term(self) -> int:
-        """For log lines: 0 until the file has been read."""
+        """The current term, for log lines; 0 until the database is open."""
         return self._parts.driver.raft.term if self._parts is not None else 0
 
     @property
     def raft(self) -> Raft | None:
-        """For whoever looks on; None until the file has been read."""
+        """The Raft node, for inspection; None until the database is open."""
         return self._parts.driver.raft if self._parts is not None else None
 
     def claim(self) -> None:
-        """Take the file and the port, at once.
+        """Lock the database and bind the port, synchronously.
 
-        :raises StartError: one of them cannot be had.
+        :raises StartError: either is unavailable.
         """
         self._storage.claim()
         try:
@@ -159,9 +159,9 @@ class Replica:
             raise
 
     def listen(self) -> None:
-        """Take the port.
+        """Bind the port.
 
-        :raises StartError: somebody has it.
+        :raises StartError: the address cannot be bound.
         """
         self._port = take_port(
             self._seams.network,
@@ -171,12 +171,12 @@ class Replica:
         )
 
     def start(self) -> Deferred[None]:
-        """Read the file, meet the peers, take part. Fails where the file is unfit."""
+        """Open the database and join the group. Fails if the file is unusable."""
         opened: Deferred[None] = self._storage.open().addCallback(self._recovered)
         return opened.addErrback(self._unfit)
 
     def _unfit(self, reason: Failure) -> Any:
-        """What another start may mend ends this replica; all else ends the start."""
+        """Fail the replica if a restart may help, and otherwise fail the start."""
         if self._ended:
             return None
         known = is_damage(reason.value) or is_disk_trouble(reason)
@@ -214,15 +214,15 @@ class Replica:
             self._started()
 
     def crash(self) -> Deferred[None]:
-        """End as by SIGKILL: no farewell, no reply, no write after this returns."""
+        """Stop as if by SIGKILL: nothing is sent or written after this returns."""
         self._fall_silent()
         ended = DeferredList([self._close_port(), self._storage.crash()])
-        # What waits at the gate finds that all is over.
+        # Release the queued events, which now find the replica stopped.
         self.gate.open()
         return ended.addCallback(self._crashed)
 
     def _fall_silent(self) -> None:
-        # Connections first: what ends below must not be able to say so.
+        # Abort the connections first, so that stopping the rest sends no replies.
         self._listener.abort()
         if self._parts is not None:
             self._parts.meeting.abort()
@@ -243,16 +243,16 @@ class Replica:
             self._logger.warn("the database was moved to {path}", path=str(aside))
 
     def drain(self) -> Deferred[None]:
-        """Take no new requests; fire when those in hand have their answers."""
+        """Reject new requests, and fire when those in flight have finished."""
         self.gate.open()
         return self._listener.drain()
 
     def stop(self, *, hand_over: bool = True) -> Deferred[None]:
-        """End in order: finish what is in hand, hand the office over, close."""
+        """Stop gracefully: finish requests, transfer leadership, then close."""
         return Deferred.fromCoroutine(self._stop(hand_over))
 
     async def _stop(self, hand_over: bool) -> None:
-        # Whoever had it drained before has waited for that, too.
+        # A caller that started the drain earlier has already waited for it.
         if not self._listener.draining:
             drained = self.drain()
             drained.addTimeout(DRAIN_SECONDS_MAX, self._seams.clock)
@@ -302,7 +302,7 @@ class Replica:
         assert self._parts is not None, "nothing asks before its file has been read"
         return self._parts
 
-    # --- the group's objects, as its calls see them (shop.store.Store) --------------
+    # --- the Store interface, used by the request handler ---------------------------
 
     @property
     def leads(self) -> bool:
@@ -343,11 +343,11 @@ class Replica:
             raise Refused("unavailable", f"{self.name} is starting or stopping")
         return self._parts
 
-    # --- what the driver tells (driver.Surroundings) --------------------------------
+    # --- the DriverCallbacks interface ----------------------------------------------
 
     def send(self, voter: str, message: PeerMessage) -> None:
         meeting = self._whole.meeting
-        # A member of release 0.1.0 refuses a field that it does not know.
+        # Release 0.1.0 rejects unknown fields, so its members get no clock.
         if type(message) is Heartbeat and meeting.speaks(voter) > versions.FIRST:
             message = replace(message, clock_ms=self._log_time.now_ms)
         elif type(message) is HeartbeatReply and meeting.speaks(voter) > versions.FIRST:
@@ -392,11 +392,11 @@ class Replica:
         return self._whole.office.not_leader()
 
     def failed_by(self, reason: Failure) -> None:
-        """Stop for good: a belief was broken, or the disk failed."""
+        """Stop this incarnation, because of a violated invariant or a disk error."""
         if self._ended:
             return
         if self._storage.unchecked and is_unexplained(reason):
-            # Damaged rows may have broken it, and would again at each start.
+            # Damaged rows may be the cause, and would cause it again at every start.
             self._logger.error(
                 "the tables are checked, after {why!r}", why=reason.value
             )
@@ -428,7 +428,7 @@ class Replica:
         self._end()
         self.failed.callback(reason)
 
-    # --- what the listener asks (ports.Responder) ------------------------------------
+    # --- the Responder interface, used by the listener -------------------------------
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
@@ -439,9 +439,9 @@ class Replica:
         return self._identity if parts is None else parts.meeting.identity()
 
     def unwelcome(self, identity: Identity) -> str | None:
-        """Why whoever says to be ``identity`` must not come in, None if it may.
+        """Return the reason to reject a connection that claims ``identity``, or None.
 
-        :raises NotYet: that is not known yet.
+        :raises NotYet: the database is not open yet.
         """
         if identity.purpose != "peer":
             return None
@@ -500,7 +500,7 @@ class Replica:
         driver = self._running().driver
         if isinstance(asked, ReadCopy):
             return succeed(self._copies.read(asked.copy, asked.part))
-        # Once it is this one's turn to be read, all that was acknowledged is applied.
+        # A linearizable read first, so that the copy has every acknowledged write.
         turn: Deferred[Any] = driver.read(lambda _: None)
         return turn.addCallback(lambda _: self._copies.take(asked.copy))
 
@@ -509,17 +509,18 @@ class Replica:
             return Pulse(self.name)
         return self._parts.report.heartbeat()
 
-    # --- what the supervisor asks (hosting.HostedReplica) ----------------------------
+    # --- the HostedReplica interface, used by the supervisor -------------------------
 
     def transfer(self, target: str) -> None:
-        """Begin to hand the office over to another member, gracefully (3.10).
+        """Start a graceful transfer of leadership to ``target`` (thesis 3.10).
 
-        :raises Refused: ``not_leader``, or ``unavailable`` where that cannot begin.
+        :raises Refused: ``not_leader``, or ``unavailable`` if the target is
+            disconnected or does not vote.
         """
         self._running().office.transfer(target)
 
     def status(self) -> Status:
-        """All that is known of this replica now."""
+        """Return this replica's current status."""
         state = self.gate.state
         if self._parts is None or state != "alive":
             address, waits = self.membership.address, self.waits

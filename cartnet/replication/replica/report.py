@@ -1,4 +1,4 @@
-"""What a replica reports of itself: when it is asked, and to its log."""
+"""Builds a replica's status, and logs changes of its role and health."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _STOPPED_TICKS: Final = round(STOPPED_NOTED_SECONDS / TICK_SECONDS)
 
 
 class Report:
-    """One replica's account of itself, from the time that it has read its file.
+    """Reports on one replica, from the time that its database is open.
 
     :ivar ahead_seconds: see :class:`~cartnet.replication.replica.status.Status`.
     """
@@ -52,9 +52,8 @@ class Report:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        """
-        :param file_bytes: asks the file system how large the database is.
-        :param connections: counts the connections to the replica's port.
+        """:param file_bytes: returns the size of the database on disk.
+        :param connections: returns the number of connections to the replica's port.
         """
         self._membership = membership
         self._driver = driver
@@ -71,10 +70,10 @@ class Report:
         self._ticks_stopped = 0
         self.ahead_seconds = 0
 
-    # --- asked for ------------------------------------------------------------------
+    # --- status ---------------------------------------------------------------------
 
     def status(self) -> Status:
-        """All that is known; it costs some calls of the file system."""
+        """Return the full status. This makes a few file system calls."""
         raft = self._raft
         digests, driver, roster = raft.digests, self._driver, raft.applied_roster
         return Status(
@@ -109,7 +108,7 @@ class Report:
         )
 
     def heartbeat(self) -> Heartbeat:
-        """Who leads: whoever looks for a leader asks often, so it costs nothing."""
+        """Return the role and the leader. This is cheap, because clients poll it."""
         raft = self._raft
         return Heartbeat(self._membership.name, raft.term, self._role, raft.leader)
 
@@ -139,10 +138,10 @@ class Report:
         dispute = self._raft.digests.dispute
         return self._formation.stopped if dispute is None else _described(dispute)
 
-    # --- logged ---------------------------------------------------------------------
+    # --- logging --------------------------------------------------------------------
 
     def standing(self) -> None:
-        """The term, this replica's role or the leader that it knows has changed."""
+        """Log a change of the term, the role or the known leader."""
         match self._raft.role:
             case PreCandidate():
                 self._logger.info("hears no leader and asks whether it could win")
@@ -151,11 +150,11 @@ class Report:
             case Follower(leader=str(leader)):
                 self._logger.info("follows {leader}", leader=leader)
             case _:
-                pass  # A leader says so once it may serve.
+                pass  # A leader is logged once it may serve.
         self._behind.clear()
 
     def may_serve(self, may: bool) -> None:
-        """This replica leads and has applied an entry of its term, or no longer."""
+        """Log that this replica has started or ceased to serve as the leader."""
         if may:
             self._logger.info("leads")
         elif not self._raft.leads:
@@ -164,12 +163,12 @@ class Report:
             self._logger.info("leads no longer; {where}", where=where)
 
     def disputed(self, dispute: Dispute | None) -> None:
-        """Nobody knows whose tables are right, or a majority does again (S4)."""
+        """Log the start or end of a digest mismatch that no majority resolves (S4)."""
         differing = frozenset(dispute.digests) if dispute is not None else frozenset()
         if dispute is None:
             self._logger.info("a majority has equal tables again: the group goes on")
         elif not differing <= self._differing:
-            # Once: a new term finds the same again.
+            # Log it only once, although every new term detects it again.
             self._logger.error(
                 "the group has stopped: {why}; the return of a replica that is away may"
                 " decide it, otherwise {see}",
@@ -179,11 +178,11 @@ class Report:
         self._differing = differing
 
     def note_lost_files(self, ticks: int) -> None:
-        """Log, once, that no majority can come together any more."""
+        """Log once if too many files are lost for the group to reach a majority."""
         stopped = self._formation.stopped
         before = self._ticks_stopped
         self._ticks_stopped = before + ticks if stopped is not None else 0
-        # Not at once: founders that were heard of last may be news by a moment.
+        # Wait a little, because this replica's admitted ids may be slightly stale.
         if before < _STOPPED_TICKS <= self._ticks_stopped:
             self._logger.error(
                 "the group has stopped: {why}; {see}", why=stopped, see=_SEE

@@ -1,4 +1,4 @@
-"""The requests of one connection: in hand, answered, watched."""
+"""Dispatches one connection's requests, and tracks them and its watches."""
 
 from __future__ import annotations
 
@@ -38,14 +38,14 @@ _session_of = msgspec.json.Decoder(_LoggedIn).decode
 
 
 class Line(Protocol):
-    """The connection, as its requests see it; it is their ``Caller`` as well."""
+    """A connection, as seen by its dispatcher. It is also the requests' ``Caller``."""
 
     @property
     def trusted(self) -> bool: ...
 
     @property
     def supervises(self) -> bool:
-        """Whether it is for a supervisor's commands alone."""
+        """Whether the connection may only send ``supervise`` requests."""
 
     @property
     def address(self) -> str: ...
@@ -56,15 +56,16 @@ class Line(Protocol):
     def write(self, line: bytes) -> None: ...
 
     def idle(self) -> None:
-        """Nothing is in hand any more."""
+        """Handle the last request in flight having finished."""
 
     def abort(self) -> None: ...
 
 
 class Service(Protocol):
-    """Whom requests are for: a replica, or a console.
+    """The server that handles the requests: a replica's listener or a console.
 
-    :ivar answer_seconds_max: a request without an answer for longer gets ``timeout``.
+    :ivar request_seconds_max: a request with no result after this long gets
+        ``timeout``.
     """
 
     @property
@@ -77,24 +78,24 @@ class Service(Protocol):
     def answer_seconds_max(self) -> float: ...
 
     def refusal(self, *, trusted: bool) -> Refused | None:
-        """Why it takes no request at the moment, None if it does."""
+        """Return the error with which to reject new requests now, or None."""
 
     def begin(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Do one request, which is in flight until it is :meth:`answered`.
+        """Start a request, which is in flight until :meth:`finish_request`.
 
         Raises or fails with :class:`cartnet.base.errors.Refused`.
         """
 
     def answered(self) -> None:
-        """It is done with a request, whoever still waits for the answer."""
+        """Count a request as finished, whether or not its client still waits."""
 
 
 @dataclass(frozen=True)
 class Bounds:
-    """How much one connection may have at once; more is ``overloaded``.
+    """The limits of one connection. Requests beyond them get ``overloaded``.
 
-    :ivar requests: in flight.
-    :ivar watches: live.
+    :ivar requests: the maximum number of requests in flight.
+    :ivar watches: the maximum number of active watches.
     """
 
     requests: int
@@ -102,10 +103,10 @@ class Bounds:
 
 
 class _InHand(msgspec.Struct):
-    """A request that the service was given.
+    """A request that was passed to the service and has no reply yet.
 
-    :ivar answer_bytes: what its answer may come to, where that may be much.
-    :ivar over: nobody waits for its answer any more.
+    :ivar reply_bytes: the estimated size of the reply for large calls, otherwise 0.
+    :ivar done: the reply was sent, or is no longer wanted.
     """
 
     request: Request
@@ -115,8 +116,7 @@ class _InHand(msgspec.Struct):
 
 
 class _Watch:
-    """A live watch: where its events go
-    (:class:`cartnet.replication.replica.interfaces.Sink`)."""
+    """An active watch, and the sink that writes its events to the connection."""
 
     def __init__(self, request: Request, serving: Serving, line: Line) -> None:
         self.request = request
@@ -153,11 +153,11 @@ class _Watch:
 
 
 class Serving:
-    """Takes a client's lines, and sees to it that each gets its answer in time.
+    """Parses a client's requests, and makes sure that each gets a reply in time.
 
-    :ivar in_hand: the requests without an answer, oldest first, by id.
-    :ivar watches: the live watches, by the id of the request that began each.
-    :ivar session: for the requests that bring none: the last login's.
+    :ivar in_flight: the requests that have no reply yet, by id, oldest first.
+    :ivar watches: the active watches, by the id of the request that started each.
+    :ivar session: the last login's session, used for requests that name none.
     """
 
     def __init__(
@@ -168,10 +168,10 @@ class Serving:
         session: str | None = None,
         speaks: int = versions.NEWEST,
     ) -> None:
-        """
-        :param session: the one that the connection came with, if any.
-        :param speaks: the newest version that the other side does; a client that is no
-            process of the cluster meets new codes by what it asks for alone.
+        """:param session: the session that the connection starts with, if any.
+        :param peer_version: the newest format version of the remote process; newer
+            error codes are translated for it. External clients get the default, because
+            they see new codes only if they use new features.
         """
         self.in_hand: dict[int | str, _InHand] = {}
         self.watches: dict[int | str, _Watch] = {}
@@ -181,22 +181,24 @@ class Serving:
         self._bounds = bounds
         self._speaks = speaks
         self._answer_bytes = 0
-        # The largest answer to each large call so far.
+        # The size of the largest reply so far, for each large call.
         self._largest: dict[str, int] = {}
 
     @property
     def full(self) -> bool:
-        """Whether the next request should wait until one of these is answered: the
-        answers may be as many bytes as may be left unread."""
+        """Whether the expected replies could fill the send buffer.
+
+        If so, the next request should wait until one of them has been sent.
+        """
         return self._answer_bytes >= ANSWERS_BYTES_MAX
 
     @property
     def busy(self) -> bool:
-        """Whether the other side waits for something."""
+        """Whether the client is waiting for a reply or has an active watch."""
         return bool(self.in_hand or self.watches)
 
     def take(self, line: bytes) -> None:
-        """Take one line."""
+        """Handle one request line."""
         try:
             request = decode_request(line)
         except BadLine as bad:
@@ -217,7 +219,7 @@ class Serving:
             self._line.write(encode_error(request.id, refused))
 
     def expire(self, now: float) -> None:
-        """Answer those whose time is up: whether they were done is unknown."""
+        """Reply ``timeout`` to overdue requests, whose outcome is unknown."""
         late = now - self._service.answer_seconds_max
         for in_hand in list(self.in_hand.values()):
             if in_hand.since > late:
@@ -226,13 +228,13 @@ class Serving:
             self._settle(in_hand, encode_error(in_hand.request.id, timeout))
 
     def wake(self) -> None:
-        """The other side has read what was sent."""
+        """Wake the watches, because the connection is writable again."""
         for watch in list(self.watches.values()):
             if watch.subscription is not None and not watch.over:
                 watch.subscription.wake()
 
     def end(self) -> None:
-        """Nobody listens any more: end the watches, drop the answers to come."""
+        """Cancel the watches and discard future replies, as the client is gone."""
         for in_hand in self.in_hand.values():
             in_hand.over = True
         self.in_hand.clear()
@@ -243,12 +245,12 @@ class Serving:
             watch.cancel()
 
     def end_watches(self, chosen: Callable[[Request], bool], why: Refused) -> None:
-        """End the watches that the requests ``chosen`` began, with an error each."""
+        """End, with ``error``, each watch whose request satisfies ``matches``."""
         for watch in list(self.watches.values()):
             if chosen(watch.request):
                 watch.end(why)
 
-    # --- a request's way --------------------------------------------------------------
+    # --- requests ---------------------------------------------------------------------
 
     def _begin(self, request: Request) -> None:
         service = self._service
@@ -279,7 +281,7 @@ class Serving:
             answering.addBoth(self._done, in_hand)
 
     def _done(self, outcome: Any, in_hand: _InHand) -> None:
-        """A request is done, whoever still waits for its answer."""
+        """Send a request's result, if it is still wanted, and count it as finished."""
         call = in_hand.request.call
         if isinstance(outcome, Failure):
             refused = self._refusal(outcome, call)
@@ -293,7 +295,7 @@ class Serving:
         self._service.answered()
 
     def _refusal(self, failure: Failure, call: str) -> Refused:
-        """What is no refusal stays between us and the log."""
+        """Convert a failure to an API error. Unexpected ones are logged and hidden."""
         if isinstance(failure.value, Refused):
             return failure.value.told_to(self._speaks)
         self._service.logger.failure("the call {call} broke", failure, call=shown(call))
@@ -310,7 +312,7 @@ class Serving:
         if request.call in LARGE:
             largest = self._largest.get(request.call, 0)
             self._largest[request.call] = max(largest, len(line))
-        # A connection of the cluster's own processes carries many users' requests.
+        # A trusted connection carries many users' requests, so it keeps no session.
         if request.call == "login" and not self._line.trusted:
             self.session = _session_of(line).ok.session
         elif request.call == "logout" and request.session == self.session:
@@ -318,7 +320,7 @@ class Serving:
         self._settle(in_hand, line)
 
     def _settle(self, in_hand: _InHand, line: bytes | None) -> None:
-        """A request has its answer, or is owed none; only the first one counts."""
+        """Complete a request, sending ``line`` if given. Later calls do nothing."""
         if in_hand.over:
             return
         in_hand.over = True
@@ -339,11 +341,11 @@ class Serving:
         watch = self.watches[request.id] = _Watch(request, self, self._line)
         self._settle(in_hand, encode_ok(request.id, {}))
         if watch.over:
-            return  # Its connection ended with that answer.
+            return  # Sending that reply ended the connection.
         try:
             watch.subscribe(watching)
         except Exception:
-            # It was answered already: only the connection's end can take that back.
+            # Success was already reported, and only closing the connection retracts it.
             self._refusal(Failure(), request.call)
             self._line.abort()
 

@@ -1,11 +1,11 @@
-"""The watch over a replica's own file: damage is looked for before anybody reads it.
+"""Checks a replica's database for damage in the background.
 
-Tables are recounted and held against their digest, and the log gets entries at which
-the members compare theirs. What is found damaged is not mended: the file is set aside,
-and the replica begins anew from what the others have.
+A scrub recomputes the tables' digest and compares it with the stored one. The leader
+also appends marker entries, at which the members compare their digests. Damage is not
+repaired in place: the file is quarantined, and the replica is rebuilt from its peers.
 
-A replica with a large file starts *unchecked*: it takes part at once, but leaves the
-office to others until its first recount is done.
+A replica with a large file starts *unchecked*. It takes part at once, but leaves the
+leadership to others until its first scrub is done.
 """
 
 from __future__ import annotations
@@ -46,9 +46,9 @@ T = TypeVar("T")
 
 
 def is_disk_trouble(reason: Failure) -> bool:
-    """Whether the disk has refused what it was asked for: full, read-only, failing.
+    """Return whether a failure means that the disk is full, read-only or failing.
 
-    Drivers are chosen when the process starts, so this goes by PEP 249's names.
+    The SQLite driver is chosen at start-up, so this checks the PEP 249 class name.
     """
     error = reason.value
     if isinstance(error, NotMarked):
@@ -57,12 +57,12 @@ def is_disk_trouble(reason: Failure) -> bool:
 
 
 def condemns_file(reason: Failure) -> bool:
-    """Whether a replica that has failed so must not go on with the file it has."""
+    """Return whether a failure means that the database must be quarantined."""
     return reason.check(Outdated, Replaced) is not None or is_damage(reason.value)
 
 
 def is_unexplained(reason: Failure) -> bool:
-    """Whether a failure names neither the file nor the disk as its cause."""
+    """Return whether a failure points to neither the database nor the disk."""
     return not (
         condemns_file(reason) or is_disk_trouble(reason) or reason.check(SyncFailed)
     )
@@ -71,7 +71,7 @@ def is_unexplained(reason: Failure) -> bool:
 def explain(
     reason: Failure, examined: Deferred[Comparison], tell: Callable[[Failure], None]
 ) -> None:
-    """Tell what is wrong with the file, or ``reason`` where nothing is found."""
+    """Call ``report`` with any damage that was found, or else with ``reason``."""
 
     def compared(comparison: Comparison) -> None:
         difference = comparison.difference
@@ -86,12 +86,12 @@ def explain(
 
 @dataclass(frozen=True)
 class Turns:
-    """When a member recounts, so that the others of its group are not slowed then.
+    """Staggers a group's scrubs, so that only one member is slowed at a time.
 
-    They agree without a word: each has its own part of every minute of the wall clock,
-    or of every two, four, ... minutes where a recount would not fit into that.
+    This needs no messages. Each member has its own slot in every minute of the wall
+    clock, or in every 2, 4, ... minutes if a scrub would not fit.
 
-    :ivar place: how many members are preferred to this one.
+    :ivar rank: the member's position in the order of leader preference, from 0.
     """
 
     place: int
@@ -100,11 +100,11 @@ class Turns:
 
     @property
     def first_seconds(self) -> float:
-        """From an unchecked start to the recount; who is likely to lead goes first."""
+        """The delay before an unchecked file's scrub, in order of rank."""
         return FIRST_RECOUNT_SECONDS + self.place * FIRST_RECOUNT_APART_SECONDS
 
     def next_seconds(self, took: float) -> float:
-        """From now, the end of a recount that took so long, to the next one."""
+        """Return the delay until the next scrub, given the last one's duration."""
         rest = max(RECOUNT_SECONDS, took / RECOUNT_SHARE_MAX) - took
         if took <= RECOUNT_BRIEF_SECONDS_MAX:
             return rest
@@ -115,7 +115,7 @@ class Turns:
 
 
 class Scrubber:
-    """Compares one replica's tables, with their digest and with the other members'."""
+    """Verifies one replica's tables against their digest and against its peers."""
 
     def __init__(
         self,
@@ -127,10 +127,9 @@ class Scrubber:
         failed: Callable[[Failure], None],
         logger: Logger,
     ) -> None:
-        """
-        :param recount: holds the tables, as the disk has them, against their digest.
-        :param recounts: held by the one replica of this process that does so.
-        :param failed: told what was found.
+        """:param scrub: compares the tables on disk with their stored digest.
+        :param scrub_lock: held by the one replica of this process that is scrubbing.
+        :param on_failure: called with any damage that is found.
         """
         self._driver = driver
         self._recount = recount
@@ -146,7 +145,7 @@ class Scrubber:
         self._marked_index = 0
 
     def start(self) -> None:
-        """Look now and then, from now on."""
+        """Start the periodic scrubs and marker entries."""
         if self._driver.raft.preference.checked:
             self._recount_after(RECOUNT_SECONDS)
         else:
@@ -164,7 +163,7 @@ class Scrubber:
             due.cancel()
         turn, self._turn = self._turn, None
         if turn is not None:
-            # A crashed storage never says how its recount has ended.
+            # A crashed storage never completes its scrub, so release the lock here.
             if turn.called:
                 self._recounts.release()
             else:
@@ -174,7 +173,7 @@ class Scrubber:
         self._next = self._clock.callLater(seconds, self._recount_tables)
 
     def _recount_tables(self) -> None:
-        """Find what was changed behind the digest's back."""
+        """Scrub the tables, to detect changes that the digest does not reflect."""
         self._turn = self._recounts.acquire()
         recounted = self._turn.addCallback(lambda _: self._recount_in_turn())
         recounted.addCallbacks(self._recounted, self._not_recounted)
@@ -194,9 +193,9 @@ class Scrubber:
         return maybeDeferred(self._recount).addBoth(ended)
 
     def _not_recounted(self, reason: Failure) -> None:
-        """Damage says so; what else failed may be mended when the next is due."""
+        """Report damage. After any other error, just wait for the next scrub."""
         if reason.check(CancelledError):
-            return  # This replica has ended before its turn.
+            return  # The replica stopped while waiting for the lock.
         if is_damage(reason.value):
             self._failed(reason)
         elif self._next is not None:
@@ -213,10 +212,10 @@ class Scrubber:
             self._logger.info("the tables are checked, and sound")
 
     def _mark(self) -> None:
-        """Add an entry at which digests are compared, where there was traffic."""
+        """Append an entry at which digests are compared, if the log has grown."""
         driver = self._driver
         if driver.raft.may_serve and driver.raft.log.last_index > self._marked_index:
             self._marked_index = driver.raft.log.last_index + 1
-            # Where the leader is overloaded there will be more to compare later.
+            # If the leader is overloaded, a later marker will cover these entries.
             marked = maybeDeferred(driver.propose, NO_OP)
             marked.addErrback(lambda failure: failure.trap(Refused))

@@ -1,7 +1,7 @@
-"""Snapshots on their way: sent part by part, taken, and put in place.
+"""Sends snapshots part by part, and receives and installs them.
 
-A part or its answer may be lost, or come while the other end cannot take it: what has
-no answer is sent again, and what is kept already is answered again.
+A part or its reply may be lost, or arrive while the receiver is busy. The sender
+therefore resends an unacknowledged part, and the receiver acknowledges duplicates.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 @dataclass
 class _Sending:
-    """A snapshot on its way to one voter, one part in flight."""
+    """A snapshot that is being sent to one follower, one part at a time."""
 
     term: int
     snapshot: Snapshot
@@ -39,7 +39,7 @@ class _Sending:
 
 @dataclass
 class _Taking:
-    """A snapshot that a leader sends; ``part`` is awaited."""
+    """A snapshot that is being received. ``part`` is the next one expected."""
 
     leader: str
     term: int
@@ -62,7 +62,7 @@ class _Taking:
 
 
 class Snapshots:
-    """Both ends of one replica's snapshots, between its Raft and its storage."""
+    """Transfers one replica's snapshots between its Raft node and its storage."""
 
     def __init__(
         self,
@@ -72,9 +72,8 @@ class Snapshots:
         failed: Callable[[Failure], None],
         logger: Logger,
     ) -> None:
-        """
-        :param tell: runs something on the Raft in the driver's turn.
-        :param failed: told when the file is damaged, or cannot be written.
+        """:param with_raft: runs a function on the Raft node, then wakes the driver.
+        :param on_failure: called if the database is damaged or cannot be written.
         """
         self._raft = raft
         self._storage = storage
@@ -90,7 +89,7 @@ class Snapshots:
         self._stopped = False
 
     def go_on(self, output: Output) -> None:
-        """Do what the Raft asks for."""
+        """Handle the snapshot requests, parts and replies in Raft's output."""
         if (self._wanted or self._followed or self._sending) and not self._raft.leads:
             self._forget()
         for voter in output.snapshots:
@@ -104,9 +103,9 @@ class Snapshots:
             self._take(leader, part)
 
     def tick(self) -> None:
-        """Let one tick pass; what has no answer for an election timeout goes again.
+        """Resend any part that has had no reply for an election timeout.
 
-        The last part is answered for good when it is installed, with all the rest.
+        The final reply to the last part comes only once the snapshot is installed.
         """
         for voter, sending in list(self._sending.items()):
             sending.ticks_unanswered += 1
@@ -117,8 +116,10 @@ class Snapshots:
 
     @property
     def log_needed_after(self) -> int | None:
-        """The index behind which the log must stay for those who are being sent a
-        snapshot, or have installed one and go on from there; None without any."""
+        """The index after which the log must be kept for snapshot receivers, or None.
+
+        This covers followers that are receiving a snapshot or catching up after one.
+        """
         raft = self._raft
         for voter in list(self._followed):
             if voter not in raft.connected or raft.has_caught_up(voter):
@@ -130,7 +131,7 @@ class Snapshots:
         return min(needed, default=None)
 
     def stop(self) -> None:
-        """Let go of the snapshots that were being sent."""
+        """Stop sending snapshots, and release them."""
         self._stopped = True
         self._forget()
 
@@ -139,7 +140,7 @@ class Snapshots:
     def _copy(self) -> None:
         self._copying = True
         voter = self._wanted.pop(0)
-        # The copy will be of this index, or of a later one.
+        # The snapshot will be at this index or a later one.
         self._followed[voter] = self._raft.applied_index
         flushed = self._storage.flush()
         flushed.addCallback(partial(self._copy_for, voter, self._raft.term))
@@ -153,9 +154,9 @@ class Snapshots:
         copied.addErrback(self._failed)
 
     def _not_copied(self, voter: str, reason: Failure) -> None:
-        """Nobody relies on a copy: no room for one is no reason to stop.
+        """Handle a failed copy. Unless the cause is damage, the replica keeps running.
 
-        The Raft asks again, once its patience with this one has ended.
+        Raft requests another snapshot after a timeout.
         """
         self._copying = False
         if is_damage(reason.value):
@@ -215,17 +216,18 @@ class Snapshots:
         for voter in list(self._sending):
             self._end(voter)
 
-    # --- taking ---------------------------------------------------------------------
+    # --- receiving ------------------------------------------------------------------
 
     def _take(self, leader: str, sent: InstallSnapshot) -> None:
         installing, taking = self._installing, self._taking
         if installing is not None:
             if installing.is_of(leader, sent):
-                # The leader asks by the last part, and waits as long as it is answered.
+                # The leader polls by resending the last part. Replying keeps it
+                # waiting.
                 self._answer(installing)
             return
         if taking is not None and taking.staging:
-            return  # It is sent again.
+            return  # The leader will resend this part.
         if taking is None or not taking.is_of(leader, sent):
             if sent.part != 0:
                 return
@@ -240,7 +242,7 @@ class Snapshots:
                 sent.roster,
             )
         if sent.part < taking.part:
-            self._answer(taking)  # The answer was lost.
+            self._answer(taking)  # Our earlier reply was lost.
         if sent.part != taking.part:
             return
         taking.staging = True
@@ -255,7 +257,7 @@ class Snapshots:
         self._answer(taking)
 
     def _answer(self, taking: _Taking) -> None:
-        """Say which part is awaited."""
+        """Tell the leader which part is expected next."""
         self._tell(
             lambda raft: raft.send(
                 taking.leader,
@@ -264,10 +266,10 @@ class Snapshots:
         )
 
     def installs(self, installed: Callable[[int, dict[str, str], int], None]) -> bool:
-        """Install a snapshot that is complete, once nothing else is being written.
+        """Start to install a fully received snapshot, unless a write is in progress.
 
-        :param installed: told of the index, the founders and the version that came.
-        :return: whether that is under way: nothing else may be written then.
+        :param on_installed: called with the snapshot's index, founders and version.
+        :return: whether an installation is in progress, which blocks all other writes.
         """
         if self._installing is not None:
             return True
@@ -287,8 +289,8 @@ class Snapshots:
                 )
                 installed(taking.last_index, taking.founders, taking.version)
                 return
-            # The leader hears nothing: it sends the last part again, which may be all
-            # there is, and a new copy of its tables once its patience has ended.
+            # Send no reply. The leader resends the last part, which may be the only
+            # one, and makes a new snapshot after its timeout.
             self._logger.warn(
                 "the snapshot of {leader} at {index} was dropped: its rows differ from"
                 " their digest, so the tables of {leader} may be damaged",

@@ -1,4 +1,4 @@
-"""From what a file held to the parts of a replica that takes part."""
+"""Builds a replica's components from the state that was read from its database."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Parts:
-    """What a replica has once its file has been read."""
+    """The parts of a replica that exist once its database is open."""
 
     driver: Driver
     meeting: Meeting
@@ -57,12 +57,12 @@ def recover(
     recounts: DeferredLock,
     logger: Logger,
 ) -> Parts:
-    """Put the parts together; nothing happens before they are started.
+    """Create and connect the components, without starting them.
 
-    :param identity: what the replica says of itself without a file.
-    :param connections: counts the connections to its port.
-    :param recounts: see :class:`~cartnet.replication.replica.scrubber.Scrubber`.
-    :raises StartError: the configuration has the replica in another's place.
+    :param identity: the replica's identity before its database was opened.
+    :param connections: returns the number of connections to the replica's port.
+    :param scrub_lock: see :class:`~cartnet.replication.replica.scrubber.Scrubber`.
+    :raises StartError: the configuration file lists the replica at the wrong position.
     """
     driver = Driver(
         _raft(recovered, membership, seams, checked=not storage.unchecked),

@@ -1,4 +1,4 @@
-"""What is known of one replica at one moment."""
+"""The responses to the ``status`` and ``heartbeat`` calls."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ Role = Literal["leader", "follower", "candidate", "learner", "-"]
 
 
 class Lag(msgspec.Struct, frozen=True):
-    """A follower as its leader sees it.
+    """A follower's replication progress, as its leader sees it.
 
-    :ivar match: the last index that it is known to hold.
-    :ivar lag: how many entries it is behind the leader's last.
+    :ivar match: the last index that the follower is known to have.
+    :ivar lag: how many entries it is behind the leader's last index.
     """
 
     name: str
@@ -58,34 +58,36 @@ class CertificateStatus(msgspec.Struct, frozen=True):
 
 
 class Status(msgspec.Struct, frozen=True):
-    """One replica; where ``state`` is not ``alive``, all after it is unknown, but for
-    ``waits``.
+    """The status of one replica.
 
-    :ivar commit: the commit index, ``applied`` the last applied one; ``first`` and
-        ``last`` are the log's.
-    :ivar digest: of its tables after ``digest_index``, the newest index of which it
-        has recorded one; None for none yet.
-    :ivar leader: the name of the leader it knows.
-    :ivar peers: where it leads, its followers.
-    :ivar uptime_seconds: since it has read its file.
-    :ivar writes: how many proposals it has answered since then, ``write_p50_ms`` and
-        ``write_p99_ms`` how long the last seconds' took; None where there were none.
-    :ivar queue_depth: reads and proposals that wait in it.
-    :ivar stopped: why its group serves nobody until an operator has repaired it, as
-        far as it knows; None where it does.
-    :ivar version: that its group speaks (:mod:`cartnet.base.versions`).
-    :ivar waits: where it is dead, but comes back by itself: what it waits for.
-    :ivar awaited: where it leads, the members that keep the group from the newest
-        version which it could speak itself, each with why.
-    :ivar speaks: the newest version that its own release does; one that does not say
-        is the first.
-    :ivar ahead_seconds: where it leads, by how much log time is ahead of its group's
-        clocks, most of which were wrong once.
-    :ivar removed: it is a member no more, and may be stopped.
+    Unless ``state`` is ``alive``, the later fields other than ``waits`` are unknown.
+
+    :ivar commit: the commit index.
+    :ivar applied: the last applied index.
+    :ivar first: the first index in the log.
+    :ivar last: the last index in the log.
+    :ivar digest: the digest of the tables at ``digest_index``, the newest index for
+        which one was recorded; None if there is none yet.
+    :ivar leader: the name of the known leader.
+    :ivar peers: on a leader, the progress of its followers.
+    :ivar uptime_seconds: the time since the database was opened.
+    :ivar writes: the number of proposals completed since then.
+    :ivar write_p50_ms: the median latency of recent proposals, or None if there were
+        none. ``write_p99_ms`` is the 99th percentile.
+    :ivar queue_depth: the number of pending reads and proposals.
+    :ivar stopped: why the group cannot serve until an operator repairs it, or None.
+    :ivar version: the group's format version (:mod:`cartnet.base.versions`).
+    :ivar waits: for a dead replica that will restart by itself, what it is waiting for.
+    :ivar awaited: on a leader, the members that block an upgrade, each with the reason.
+    :ivar speaks: the newest format version that this replica's release supports. A
+        release that omits the field supports only the first.
+    :ivar ahead_seconds: on a leader, how far the log's time is ahead of the members'
+        clocks. This happens after most of those clocks were wrong.
+    :ivar removed: the replica is no longer a member, and may be stopped.
     :ivar not_ready: why it cannot serve every request although it runs, such as "the
         database is read-only"; None if it can.
-    :ivar backups: those of its process. Like ``certificates`` they are reported only to
-        the cluster's own processes.
+    :ivar backups: the scheduled backups of its process. Like ``certificates``, they are
+        reported only to the cluster's own processes.
     """
 
     name: str
@@ -122,7 +124,7 @@ class Status(msgspec.Struct, frozen=True):
 
 
 class Heartbeat(msgspec.Struct, frozen=True):
-    """As much of a status as tells who leads."""
+    """A replica's term and role, and the leader that it knows."""
 
     replica: str
     term: int = 0
@@ -131,6 +133,6 @@ class Heartbeat(msgspec.Struct, frozen=True):
 
 
 def not_alive(topology: Topology, name: str, state: State) -> Status:
-    """Make the status of a replica of which nothing more is known."""
+    """Return a minimal status for a replica that is not alive."""
     group = topology.group_of(name)
     return Status(name, group.member(name).address, group.name, state)

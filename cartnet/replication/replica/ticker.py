@@ -1,6 +1,7 @@
-"""Time in ticks, which an idle replica does little else than count.
+"""A cheap periodic timer for Raft's ticks.
 
-Twisted's ``LoopingCall`` does so by way of Deferreds, which cost more than the tick.
+An idle replica does little else, and the Deferreds in Twisted's ``LoopingCall`` would
+cost more than the tick itself.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Ticker:
-    """Says how many ticks have passed, after each, or after several that were late."""
+    """Calls ``tick`` with the number of elapsed ticks, which is 1 unless it is late."""
 
     def __init__(
         self,
@@ -24,9 +25,8 @@ class Ticker:
         tick: Callable[[int], object],
         failed: Callable[[Failure], object],
     ) -> None:
-        """
-        :param seconds: of a tick.
-        :param failed: told what ``tick`` has raised: no other follows.
+        """:param seconds: the length of a tick.
+        :param on_failure: called if ``tick`` raises, which also stops the ticker.
         """
         self._clock = clock
         self._seconds = seconds
@@ -38,13 +38,13 @@ class Ticker:
         self._next: IDelayedCall | None = None
 
     def start(self) -> None:
-        """Begin: the first tick ends after its time."""
+        """Start ticking. The first call comes after one interval."""
         self._began = self._clock.seconds()
         self._running = True
         self._wait()
 
     def stop(self) -> None:
-        """Say nothing more."""
+        """Stop ticking."""
         self._running = False
         if self._next is not None:
             self._next.cancel()
@@ -53,7 +53,7 @@ class Ticker:
     def _wait(self) -> None:
         now = self._clock.seconds()
         left = self._seconds - (now - self._began) % self._seconds
-        if now + left == now:  # Less than a float can tell.
+        if now + left == now:  # The remainder is below the precision of a float.
             left = self._seconds
         self._next = self._clock.callLater(left, self._passed)
 

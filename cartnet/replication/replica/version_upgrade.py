@@ -1,10 +1,9 @@
-"""Which version a replica's group speaks, and how the next one comes (S4).
+"""Raises a group's format version during a rolling upgrade (S4).
 
-An entry of the log raises the tables to it, on every replica at one index. The leader
-proposes that entry once all members have said that they can follow. So processes of
-an older release are replaced one by one, in any order, while the group serves. From
-then on a member of the older release is turned away: it could not apply what the log
-says.
+A log entry migrates the tables of every replica at the same index. The leader proposes
+it once all members have reported that they support the new version. Older processes can
+therefore be replaced one by one, in any order, while the group serves. Afterwards a
+member that runs the older release is rejected, because it could not apply the log.
 """
 
 from __future__ import annotations
@@ -33,9 +32,9 @@ if TYPE_CHECKING:
 
 
 class Upgrading:
-    """One replica's part in the upgrades of its group.
+    """Tracks the group's format version, and on the leader proposes upgrades.
 
-    :ivar version: that the group speaks, as far as this replica has applied its log.
+    :ivar version: the format version, according to this replica's applied log.
     """
 
     def __init__(
@@ -47,9 +46,8 @@ class Upgrading:
         logger: Logger,
         failed: Callable[[Failure], None],
     ) -> None:
-        """
-        :param version: of the tables, as they were read.
-        :param failed: told of a broken belief.
+        """:param version: the format version of the tables at start-up.
+        :param on_failure: called after an unexpected error.
         """
         self.version = version
         self._membership = membership
@@ -61,7 +59,7 @@ class Upgrading:
         self._awaited: dict[str, str] = {}
 
     def tick(self) -> None:
-        """As the leader, see whether the group can speak a later version."""
+        """On the leader, propose an upgrade once all members support it."""
         if self.version == versions.NEWEST or not self._driver.raft.may_serve:
             return
         awaited = self.awaited
@@ -79,10 +77,10 @@ class Upgrading:
 
     @property
     def awaited(self) -> dict[str, str]:
-        """The members that keep the group from the newest version, each with why.
+        """The members that block an upgrade, each with the reason.
 
-        Known to the leader alone. A member that hangs has its connection still, and has
-        said what it speaks: it catches up, however late.
+        Only the leader knows this. A hung member does not block: it is still connected,
+        has reported its version, and will catch up later.
         """
         if self.version == versions.NEWEST or not self._driver.raft.leads:
             return {}
@@ -101,7 +99,7 @@ class Upgrading:
         self._proposed = version
         entry = msgspec.Raw(msgspec.json.encode(Upgrade(version)))
         proposed = maybeDeferred(self._driver.propose, entry)
-        # However that ends, the next tick sees whether it is still to be done.
+        # If the proposal fails, the next tick tries again.
         proposed.addErrback(lambda failure: failure.trap(Refused))
         proposed.addCallback(self._ended).addErrback(self._failed)
 
@@ -109,14 +107,14 @@ class Upgrading:
         self._proposed = 0
 
     def speaks(self, version: int) -> None:
-        """The tables have a version, by an entry of the log or by a snapshot."""
+        """Record the version that a log entry or a snapshot gave the tables."""
         if version > self.version:
             self.version = version
             self._logger.info("the group speaks version {version} now", version=version)
 
     def too_old(self, identity: Identity) -> str | None:
-        """Why a member's release cannot take part any more, None where it can."""
-        # One that comes while the entry is on its way would be sent it, too.
+        """Return why a member's release is too old to take part, or None."""
+        # Include uncommitted upgrades, because a new peer would be sent them too.
         version = max(self.version, self._proposed, *self._logged())
         if identity.speaks >= version:
             return None
@@ -127,7 +125,7 @@ class Upgrading:
         )
 
     def _logged(self) -> Iterator[int]:
-        """The versions that entries of this replica's log bring, once committed."""
+        """Yield the versions of the upgrade entries that are not applied yet."""
         raft = self._driver.raft
         waiting = raft.log.last_index - raft.applied_index
         for entry in raft.log.slice(raft.applied_index + 1, waiting, sys.maxsize) or ():
@@ -137,5 +135,5 @@ class Upgrading:
 
 
 def described(awaited: dict[str, str]) -> str:
-    """Name the members that are waited for, each with the reason."""
+    """Format the members that block an upgrade, each with the reason."""
     return ", ".join(f"{name} ({why})" for name, why in awaited.items())

@@ -1,4 +1,4 @@
-"""Dials another process of the cluster, and proves on both sides who it is."""
+"""Connects to another process of the cluster, with mutual authentication."""
 
 from __future__ import annotations
 
@@ -33,11 +33,10 @@ if TYPE_CHECKING:
 
 @implementer(IPushProducer)
 class Connection(Protocol):
-    """A connection that this process has made.
+    """An outbound connection that runs the handshake and then exchanges lines.
 
-    :ivar peer: who is at the other end, once it is proven.
-    :ivar eager: its lines are few and awaited, so that its transport should not gather
-        them.
+    :ivar peer: the remote identity, set once it is authenticated.
+    :ivar eager: its lines are few and urgent, so the transport should not batch them.
     """
 
     peer: Identity
@@ -52,10 +51,10 @@ class Connection(Protocol):
         *,
         eager: bool = False,
     ) -> None:
-        """
-        :param proven: fires with this connection once it is, or fails.
-        :param on_line: told of each line after the handshake.
-        :param on_lost: told once when a proven connection has ended.
+        """:param authenticated: fires with this connection after the handshake, or
+            fails.
+        :param on_line: called with each line after the handshake.
+        :param on_lost: called once when an authenticated connection ends.
         """
         self.eager = eager
         self._proven = proven
@@ -71,13 +70,13 @@ class Connection(Protocol):
 
     @property
     def _stream(self) -> Any:
-        # A stream's methods are spread over several of Twisted's interfaces.
+        # Typed as Any, because the transport's methods span several Twisted interfaces.
         return self.transport
 
-    # --- what the owner does ---------------------------------------------------------
+    # --- used by the owner -----------------------------------------------------------
 
     def send(self, line: bytes) -> None:
-        """Send a line, given without its end."""
+        """Send a line, adding its terminator."""
         if not self._ended:
             if self._paused:
                 self._bytes_while_paused += len(line)
@@ -85,30 +84,31 @@ class Connection(Protocol):
 
     @property
     def unsent_bytes(self) -> int:
-        """How much was sent since the other side stopped reading, about."""
+        """Roughly how many bytes were sent since the remote side stopped reading."""
         return self._bytes_while_paused
 
     def abort(self) -> None:
-        """Close at once; nothing more is heard of it."""
+        """Close at once, with no further callbacks."""
         self._end()
         if self.connected:
             self._stream.abortConnection()
 
     def close(self) -> None:
-        """Close once all is sent; nothing more is heard of it."""
+        """Close after sending the buffered data, with no further callbacks."""
         self._end()
         if self.connected:
-            # A paused producer would be asked for more instead of the stream's end.
+            # With a paused producer, Twisted would resume it instead of closing.
             self._stream.unregisterProducer()
             self._stream.loseConnection()
 
-    # --- what the network does -------------------------------------------------------
+    # --- transport events ------------------------------------------------------------
 
     @override
     def connectionMade(self) -> None:
         if ITCPTransport.providedBy(self.transport):
             self._stream.setTcpNoDelay(True)
-            # Proven connections may be silent for long; a dead host must not last.
+            # These connections have no idle timeout, so keepalive must detect dead
+            # hosts.
             self._stream.setTcpKeepAlive(True)
         self._stream.registerProducer(self, True)
         self._too_late = self._clock.callLater(HELLO_SECONDS_MAX, self._hangs)
@@ -158,7 +158,7 @@ class Connection(Protocol):
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
-        # A TLS transport raises if it is closed once more.
+        # A TLS transport raises if it is closed twice.
         self.connected = False
         if self._ended:
             return
@@ -181,7 +181,7 @@ class Connection(Protocol):
         if self._too_late is not None and self._too_late.active():
             self._too_late.cancel()
 
-    # --- IPushProducer: the other side's pace ----------------------------------------
+    # --- IPushProducer: backpressure -------------------------------------------------
 
     def pauseProducing(self) -> None:  # noqa: N802 # Twisted's name
         self._paused = True
@@ -191,11 +191,11 @@ class Connection(Protocol):
         self._bytes_while_paused = 0
 
     def stopProducing(self) -> None:  # noqa: N802 # Twisted's name
-        """The connection is gone; :meth:`connectionLost` follows."""
+        """Do nothing, because :meth:`connectionLost` follows."""
 
 
 def _said_by_the_other(line: bytes) -> HelloRefused | None:
-    """Why the other side has refused, if that is what the line says."""
+    """Return the remote side's rejection if ``line`` is an error reply, else None."""
     try:
         refused = decode_reply(line).error
     except BadReply:
@@ -215,10 +215,10 @@ def dial(
     *,
     eager: bool = False,
 ) -> Deferred[Connection]:
-    """Connect and shake hands; cancelling gives the attempt up.
+    """Connect and run the handshake. Cancel the Deferred to abandon the attempt.
 
-    Fails with what the network said (``TimeoutError`` where the other side hangs), or
-    with :class:`~cartnet.replication.rpc.handshake.HelloRefused`.
+    It fails with the network's error, with ``TimeoutError`` if the remote side hangs,
+    or with :class:`~cartnet.replication.rpc.handshake.HelloRefused`.
     """
 
     def give_up(_: object) -> None:

@@ -1,4 +1,4 @@
-"""Writes to a stream without waiting for the reactor to say that it may."""
+"""Writes to sockets directly and in batches, to save system calls."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from cartnet.base.limits import GATHERED_BYTES_MAX
 
 
 class Outlet:
-    """Writes to a stream: at once, as long as its socket has taken all there was.
+    """Writes straight to a transport's socket, until a write does not fit.
 
-    Twisted's own way is to ask the reactor first when the socket can be written to, and
-    to stop asking afterwards: three system calls more for a line that nearly always
-    fits. After one that does not fit, all go that way, for good.
+    Twisted registers the socket with the reactor, waits until it is writable, and
+    unregisters it. That is three extra system calls for a line that nearly always fits.
+    After one partial write, all later data takes Twisted's path.
 
-    :ivar reactor: of its socket; None where the stream is none.
+    :ivar reactor: the socket's reactor, or None if the transport is not a plain socket.
     """
 
     def __init__(self, stream: Any) -> None:
@@ -26,14 +26,14 @@ class Outlet:
         self.reactor = stream.reactor if plain else None
 
     def write(self, data: bytes | bytearray) -> None:
-        """Write data, whole, now or as the other side reads."""
+        """Write all of ``data``, buffering whatever the socket does not accept."""
         stream = self._stream
-        # TLS has other bytes on the socket than are written.
+        # With TLS, the data must go through the transport to be encrypted.
         if self._write_some is not None and stream.connected and not stream.TLS:
             try:
                 sent = self._write_some(data)
             except OSError:
-                sent = 0  # It is full, or the reactor finds out what is wrong.
+                sent = 0  # The socket is full, or the reactor will report the error.
             if sent == len(data):
                 return
             self._write_some = None
@@ -42,17 +42,18 @@ class Outlet:
 
 
 class Outbox:
-    """Gathers what one turn of the reactor writes to sockets, and writes it after that.
+    """Collects the writes of one reactor turn, and sends them after it.
 
-    Many lines to one socket are one system call. And each call wakes a reader and cools
-    the processor's caches: sixty answers are made faster with none in between.
+    Many lines to one socket then take one system call. Each call also wakes a reader
+    and cools the CPU's caches, so sixty replies are built faster with no call in
+    between.
     """
 
     def __init__(self) -> None:
         self._gathered: dict[Outlet, bytearray] = {}
 
     def write(self, outlet: Outlet, data: bytes) -> None:
-        """Write data behind all that was written to this outlet before."""
+        """Queue ``data`` after all earlier writes to the same writer."""
         gathered = self._gathered.get(outlet)
         if gathered is None:
             if outlet.reactor is None:
@@ -66,11 +67,11 @@ class Outbox:
             self.flush()
 
     def flush(self) -> None:
-        """Write now, as before a stream is closed."""
+        """Send everything now, for example before a connection is closed."""
         gathered, self._gathered = self._gathered, {}
         for outlet, data in gathered.items():
             outlet.write(data)
 
     def drop(self, outlet: Outlet) -> None:
-        """Forget what has not left by an outlet."""
+        """Discard the data that is queued for one writer."""
         self._gathered.pop(outlet, None)

@@ -1,4 +1,4 @@
-"""The port of the admin line, or of the console, where an endpoint string says."""
+"""Opens the admin or console port from a Twisted endpoint string."""
 
 from __future__ import annotations
 
@@ -24,19 +24,18 @@ _ENCRYPTED: Final = (
 def listen(
     reactor: Any, text: str, factory: IProtocolFactory, name: str
 ) -> IListeningPort:
-    """Take a port, at once.
+    """Listen on an endpoint, synchronously.
 
     :param text: a server endpoint string.
-    :param name: what the port is called, on the command line too.
-    :raises StartError: it is not to be had.
+    :param name: the port's name, which is also its command-line option.
+    :raises StartError: the endpoint is invalid or cannot be bound.
     """
     outcome: list[IListeningPort | Failure] = []
     if text.startswith("ssl:"):
         from cartnet.replication.rpc.tls.server_port import Renewing
 
         reactor = Renewing(reactor, text, factory, name)
-    # Which kinds of endpoint there are is up to plugins, and so is what they raise for
-    # a wrong option or an unfit file.
+    # Endpoints are plugins, so a wrong option or a bad file may raise anything.
     try:
         serverFromString(reactor, text).listen(factory).addBoth(outcome.append)
     except Exception:

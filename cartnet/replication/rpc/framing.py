@@ -1,4 +1,4 @@
-"""Bytes to lines and values to one line: LF ends a line, a CR before it is dropped."""
+"""Line framing: LF ends a line, and a CR before it is dropped."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ import msgspec
 
 _HTTP: Final = re.compile(rb"[^\s{]\S* \S+ HTTP/\d")
 
-# Bytes are searched for a number several times as fast as for bytes.
+# Integers, because searching bytes for an int is several times faster.
 _CR, _LF = b"\r\n"
 
 _encode = msgspec.json.Encoder().encode
 
 
 def is_text(beginning: bytes) -> bool:
-    """Whether a stream that begins so may be lines of UTF-8.
+    """Return whether a stream that starts with these bytes could be UTF-8 text.
 
-    TLS, STUN and their like begin otherwise. Web pages can make a browser speak them to
-    any port, and choose some of what is said.
+    This rejects binary protocols such as TLS and STUN. A web page can make a browser
+    send those to any port, with content that it partly controls.
     """
     first = beginning[:1]
     is_ascii = first in b"\t\r\n" or b" " <= first <= b"~"
@@ -27,14 +27,14 @@ def is_text(beginning: bytes) -> bool:
 
 
 def is_http(line: bytes) -> bool:
-    """Whether a line is how an HTTP request begins; none begins as JSON does."""
+    """Return whether a line starts an HTTP request. No JSON object matches."""
     return line[:1] != b"{" and _HTTP.match(line) is not None
 
 
 class LineTooLong(Exception):
-    """A line is longer than permitted, so that nobody knows where the next begins.
+    """A line exceeds the limit, so the stream's framing is lost.
 
-    :ivar lines: those that were complete before it; handle them first.
+    :ivar lines: the complete lines before it, which should be handled first.
     """
 
     def __init__(self, bytes_max: int, lines: list[bytes]) -> None:
@@ -43,9 +43,9 @@ class LineTooLong(Exception):
 
 
 class LineSplitter:
-    """Cuts a stream into lines, whatever the chunks.
+    """Splits a stream into lines, however it is divided into chunks.
 
-    :ivar bytes_max: of a line; may change at any time.
+    :ivar bytes_max: the maximum length of a line; may be changed at any time.
     """
 
     def __init__(self, bytes_max: int) -> None:
@@ -55,13 +55,13 @@ class LineSplitter:
 
     @property
     def unfinished(self) -> int:
-        """How many bytes there are of a line whose end has not come."""
+        """The number of buffered bytes of the incomplete last line."""
         return len(self._rest)
 
     def feed(self, data: bytes) -> list[bytes]:
-        """Take what arrived; return the lines it completed, without their ends.
+        """Add data, and return the lines that it completes, without terminators.
 
-        :raises LineTooLong: once; everything after it is ignored.
+        :raises LineTooLong: raised once; all later data is ignored.
         """
         if self._lost:
             return []
@@ -74,7 +74,7 @@ class LineSplitter:
             self._rest.clear()
         lines = [line.removesuffix(b"\r") for line in lines]
         self._rest += rest
-        # An unfinished line may hold one byte more, which may be the CR of its end.
+        # An incomplete line may have one extra byte, which could be its closing CR.
         longest_max = max(len(data), len(self._rest), len(lines[0]) if lines else 0)
         if longest_max > self.bytes_max:
             self._check(lines)
@@ -96,7 +96,7 @@ class LineSplitter:
 def encode_line(value: Any) -> bytes:
     """Encode a value as one line of JSON, without LF.
 
-    Only a :class:`msgspec.Raw` inside can hold a newline, between its tokens.
+    Only a nested :class:`msgspec.Raw` can contain newlines, which are then removed.
     """
     line = _encode(value)
     return msgspec.json.format(line, indent=-1) if _LF in line else line

@@ -1,24 +1,24 @@
-"""The handshake of two processes of a cluster, sans I/O.
+"""The handshake between two processes of a cluster, without I/O.
 
 ::
 
     dialer                          listener
       hello, challenge       ->
-                             <-       hello in brief, challenge
+                             <-       brief hello, challenge
       proof                  ->
-                             <-       proof, hello
+                             <-       proof, full hello
 
-A hello says who one is; in brief, no more than that the right one was reached, since
-anybody may have asked. A proof is an HMAC-SHA256 (RFC 2104) under the cluster's secret,
-over the side it is from and all hellos, so that neither a proof of the other side nor
-one of an earlier connection is of use. Whoever finds a difference that matters closes
-the connection, and says in one line what differs.
+A hello carries the sender's identity. The listener's first hello is brief, because the
+dialer is not authenticated yet: it only confirms that the right process was reached. A
+proof is an HMAC-SHA256 (RFC 2104), keyed with the cluster's secret, over the sender's
+side and all hellos. It can therefore be neither reflected nor replayed. A side that
+finds a mismatch describes it in one line and closes the connection.
 
-A challenge begins with the newest version that its side speaks, as in ``r3.8f1c...``:
-release 0.1.0 takes any challenge, but refuses a hello with a field more. The proofs
-cover it. That release says nothing of versions, and knows no hello with a proof: its
-members get the whole one at once, as long as their group lets them in at all, and for
-its clients the brief one will do.
+A challenge starts with the sender's newest format version, as in ``r3.8f1c...``, and
+the proofs cover it. The version goes there because release 0.1.0 accepts any challenge,
+but rejects a hello with an unknown field. That release sends no version and expects no
+hello with a proof. Its replicas therefore get the full hello at once, if their group
+still accepts them, and its clients get only the brief one.
 """
 
 from __future__ import annotations
@@ -38,8 +38,9 @@ from cartnet.base.quoting import one_line, shown
 from cartnet.replication.raft.messages import Life
 
 HANDSHAKE: Final = 1
-"""The version of the handshake's own lines, the same in every release; what is said
-after them goes by :mod:`cartnet.base.versions`."""
+"""The version of the handshake itself, which is the same in every release. Later lines
+follow :mod:`cartnet.base.versions`.
+"""
 
 _HELLO: Final = re.compile(rb'\s*\{\s*"hello"\s*:')
 _SPEAKS: Final = re.compile(r"r(\d{1,9})\.")
@@ -54,29 +55,27 @@ Side = Literal["dialer", "listener"]
 class Identity(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """Who speaks.
+    """The description of itself that a process sends in its hello.
 
-    :ivar group: the replica's, empty for one who is no replica.
-    :ivar replica: its name, or a tool's.
-    :ivar purpose: ``peer`` to send Raft's messages, ``client`` to send requests,
-        ``supervisor`` to send ``supervise`` alone, which even a replica that was paused
-        or isolated on purpose takes.
-    :ivar members: the hash of the group's members, as this process has them.
-    :ivar incarnation: random, drawn when the replica started.
-    :ivar file: the random id of its database, null before that is read.
-    :ivar starts: how often a replica has started on that, this time included.
-    :ivar lives: of the other members, as it has last met them and does not forget.
-    :ivar founders: the file ids with which its group was formed, by replica name;
-        empty before.
-    :ivar met: the file ids, by replica name, of the other members that have answered
-        its own dials since it started; empty once it says who the founders are.
-    :ivar group_id: the group's founding id, null until it has applied that.
-    :ivar leads: whether it leads its group.
-    :ivar address: where it listens, once its group has changed its members or it is to
-        join one: the other side may never have heard of it.
-    :ivar epoch: of the restore or recovery that it goes on from; 0 for none.
-    :ivar speaks: of the other side, the newest version that it speaks; its challenge
-        says it, so nobody puts it here before sending.
+    :ivar group: the replica's group; empty if the sender is not a replica.
+    :ivar replica: the name of the replica or tool.
+    :ivar purpose: ``peer`` to send Raft messages, ``client`` to send requests, or
+        ``supervisor`` to send only ``supervise``, which bypasses the fault gate.
+    :ivar members: a hash of the group's members in the sender's configuration.
+    :ivar incarnation: a random id, chosen when the replica started.
+    :ivar file: the random id of its database; null until that is open.
+    :ivar starts: the number of starts on that database, including this one.
+    :ivar lives: the latest incarnation that it has stored for each other member.
+    :ivar founders: the admitted file ids by replica name; empty before bootstrap.
+    :ivar met: during bootstrap, the file ids of the members that it has connected to
+        since it started, by name. Empty once it announces ``founders``.
+    :ivar group_id: the group's random id; null until the replica has applied it.
+    :ivar leads: whether the sender leads its group.
+    :ivar address: where the sender listens. Sent only after a membership change or when
+        joining, because the receiver may not know the sender then.
+    :ivar epoch: the latest restore or recovery of its data; 0 for none.
+    :ivar speaks: the sender's newest format version. The receiver fills this in from
+        the challenge, and it is never sent here.
     """
 
     cluster: Name
@@ -97,22 +96,22 @@ class Identity(
     epoch: int = 0
 
     def told_to(self, version: int) -> Identity:
-        """As much of it as one can read who speaks ``version``."""
+        """Return this identity without the fields that ``version`` does not know."""
         return (
             self if version >= versions.ROSTERS else replace(self, address="", epoch=0)
         )
 
     def supersedes(self, other: Identity) -> bool:
-        """Whether ``other`` has this group's data from before a restore or recovery."""
+        """Return whether ``other`` has this group's data from an earlier epoch."""
         ids = {self.group_id, other.group_id} - {None}
         same_group = self.group == other.group and len(ids) <= 1
         return same_group and bool(other.founders) and self.epoch > other.epoch
 
     def brief_for(self, dialer: Identity) -> Identity:
-        """Return the part that a dialer gets before it has proved itself.
+        """Return the part that a dialer gets before it is authenticated.
 
-        A superseded replica is told the epoch, so that it completes the handshake even
-        if it expected another name at this address.
+        A superseded replica also gets the epoch, so that it completes the handshake
+        even if it expected another name at this address.
         """
         return Identity(
             self.cluster,
@@ -125,7 +124,7 @@ class Identity(
 
     @property
     def life(self) -> Life | None:
-        """The start that it speaks for, None before its file is read."""
+        """The sender's incarnation, or None until its database is open."""
         if self.file is None:
             return None
         return Life(self.file, self.starts, self.incarnation)
@@ -153,18 +152,18 @@ _decode_identity = msgspec.json.Decoder(Identity).decode
 
 
 class HelloRefused(Exception):
-    """The two do not belong together; the message says what differs."""
+    """The handshake failed. The message describes the mismatch."""
 
 
 class NotYet(HelloRefused):
-    """They may belong together, but one of them cannot say so before it has begun."""
+    """The remote side is still starting, so the handshake should be retried."""
 
 
 class Handshake:
     """One side of one handshake.
 
-    :ivar peer: who is at the other end; believe it only once :attr:`done`, and
-        until then a listener has said it in brief.
+    :ivar peer: the remote identity. Until :attr:`done` it is unauthenticated, and a
+        listener's is incomplete.
     :ivar done: both sides have proved that they know the secret.
     """
 
@@ -176,12 +175,11 @@ class Handshake:
         secrets: tuple[bytes, ...],
         check: Callable[[Identity], str | None],
     ) -> None:
-        """
-        :param identity: asked for at the moment it is sent.
-        :param challenge: random, never used before.
-        :param secrets: the first one is what this side proves to know; any is believed.
-        :param check: says why the other one is unwelcome, None where it is welcome;
-            may raise :class:`NotYet`.
+        """:param identity: returns the local identity at the moment when it is sent.
+        :param challenge: a random string that was never used before.
+        :param secrets: this side proves the first, and accepts a proof of any.
+        :param check: returns the reason to reject the remote identity, or None. It may
+            raise :class:`NotYet`.
         """
         self.peer: Identity | None = None
         self.done = False
@@ -193,12 +191,12 @@ class Handshake:
         self._lines: dict[Side, bytes] = {}
 
     def start(self) -> bytes:
-        """The line that the dialer begins with."""
+        """Return the dialer's first line."""
         assert self._side == "dialer"
         return self._say_hello(self._identity())
 
     def receive(self, line: bytes) -> bytes | None:
-        """Take the other side's next line; return the one to answer with, if any.
+        """Process the remote side's next line, and return the reply, if any.
 
         :raises HelloRefused: the handshake has failed.
         """
@@ -217,7 +215,7 @@ class Handshake:
         return line
 
     def _take_hello(self, line: bytes) -> bytes:
-        # Of another version nothing else may be readable.
+        # Check the version first, because other versions may have another format.
         version = _decode_version(line).version
         if version != HANDSHAKE:
             raise HelloRefused(f"protocol version {shown(version)}, here {HANDSHAKE}")
@@ -236,7 +234,7 @@ class Handshake:
             self._lines["dialer"] = line
             whole = theirs.purpose == "peer" and not _takes_more(theirs)
             return self._say_hello(mine if whole else mine.brief_for(theirs))
-        # What is not said yet is taken for granted until it is.
+        # A brief hello has no members hash, so assume a match until the full one.
         brief = _takes_more(theirs)
         self._meet(replace(theirs, members=mine.members) if brief else theirs)
         self._lines["listener"] = line
@@ -256,7 +254,7 @@ class Handshake:
         for secret in self._secrets:
             proof = self._proof_of(other, more, secret)
             if hmac.compare_digest(said.proof.encode(), proof.encode()):
-                # Who has another one first believes this side by that.
+                # Reply with the same secret, which the remote side is known to accept.
                 self._secrets = (secret,)
                 break
         else:
@@ -279,9 +277,10 @@ class Handshake:
     def _proof_of(
         self, side: Side, more: bytes = b"", secret: bytes | None = None
     ) -> str:
-        """
-        :param more: the hello that the proof comes with, if any.
-        :param secret: this side's, if left out.
+        """Compute the proof that ``side`` sends.
+
+        :param full_hello: the hello that accompanies the proof, if any.
+        :param secret: the key; by default this side's first secret.
         """
         said = [side.encode(), *map(self._lines.__getitem__, _SIDES)]
         if more:
@@ -291,7 +290,7 @@ class Handshake:
 
 
 def _takes_more(theirs: Identity) -> bool:
-    """Whether who speaks so sends and takes a hello with the listener's proof."""
+    """Return whether a peer's release supports a hello in the listener's proof."""
     return theirs.speaks > versions.FIRST
 
 
@@ -299,7 +298,7 @@ _SIDES: Final[tuple[Side, ...]] = ("dialer", "listener")
 
 
 def is_supervisors_hello(line: bytes) -> bool:
-    """Say whether a line says hello, and that it wants to supervise; not proven yet."""
+    """Return whether a line is a hello that claims to come from a supervisor."""
     try:
         return _decode_hello(line).hello.purpose == "supervisor"
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
@@ -307,14 +306,14 @@ def is_supervisors_hello(line: bytes) -> bool:
 
 
 def is_hello(line: bytes) -> bool:
-    """Whether a connection's first line begins a handshake, not a client's requests."""
+    """Return whether a connection's first line starts a handshake."""
     return _HELLO.match(line) is not None
 
 
 def peer_mismatch(mine: Identity, theirs: Identity, name: str | None) -> str | None:
-    """Say why two replicas cannot be members of one group, None if they can.
+    """Return why two replicas cannot be in the same group, or None if they can.
 
-    :param name: who was dialled, None where any member may call.
+    :param name: the member that was dialled, or None for an inbound connection.
     """
     theirs_shown = one_line(theirs.replica)
     if theirs.group != mine.group:

@@ -1,4 +1,4 @@
-"""Raft's messages as lines."""
+"""Encodes and decodes Raft's messages as lines of JSON."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _index_and_term: Final = attrgetter("index", "term")
 
 
 class BadMessage(Exception):
-    """A line of a peer is no message of this protocol."""
+    """A line from a peer is not a valid Raft message."""
 
 
 def encode_message(message: PeerMessage) -> bytes:
@@ -26,13 +26,13 @@ def encode_message(message: PeerMessage) -> bytes:
 
 
 def decode_message(line: bytes) -> PeerMessage:
-    """Read a line of a proven peer.
+    """Decode a line from an authenticated peer.
 
-    :raises BadMessage: it is something else, or holds numbers that no log can.
+    :raises BadMessage: the line is malformed, or has numbers that are out of range.
     """
     try:
         if not line.isascii():
-            # Commands and snapshots' rows are left raw, and not looked into.
+            # Check the UTF-8 here, because commands and snapshot rows stay undecoded.
             line.decode()
         message: PeerMessage = _decode(line)
     except (msgspec.MsgspecError, RecursionError, UnicodeDecodeError) as error:
@@ -47,7 +47,7 @@ def decode_message(line: bytes) -> PeerMessage:
 
 
 def _check_entries(message: AppendEntries) -> None:
-    """Entries must follow each other: one gap here would be one in the log."""
+    """Check that indexes are consecutive and that terms never decrease."""
     index, term = message.previous_index, message.previous_term
     for entry_index, entry_term in map(_index_and_term, message.entries):
         index += 1

@@ -1,4 +1,4 @@
-"""Replies: what a request's line is answered with, and a watch's events."""
+"""Encodes and decodes the replies to requests, and the events of watches."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from cartnet.replication.rpc.framing import encode_line
 
 
 class Reply(msgspec.Struct, frozen=True):
-    """One line of an answer: exactly one of ``ok``, ``error`` and ``event`` is there.
+    """A decoded reply, with exactly one of ``ok``, ``error`` and ``event`` set.
 
-    :ivar id: the request's; None where the other side could not read one.
+    :ivar id: the request's id, or None if the server could not read one.
     """
 
     id: int | str | None
@@ -24,7 +24,7 @@ class Reply(msgspec.Struct, frozen=True):
 
 
 class BadReply(ValueError):
-    """A line that is no reply."""
+    """A line is not a valid reply."""
 
 
 class _Error(msgspec.Struct):
@@ -45,12 +45,12 @@ _decode_details = msgspec.json.Decoder(dict[str, Any]).decode
 
 
 def encode_ok(request_id: int | str, value: Any) -> bytes:
-    """Encode a success; ``value`` is a Struct, a dict or Raw, an object in JSON."""
+    """Encode a success. ``value`` must be a Struct, a dict or a Raw JSON object."""
     return encode_line({"id": request_id, "ok": value})
 
 
 def encode_error(request_id: int | str | None, refused: Refused) -> bytes:
-    """Encode an error; ``request_id`` is None where the line had no usable one."""
+    """Encode an error. ``request_id`` is None if the request had no usable id."""
     error = {
         "code": refused.code,
         "message": refused.message,
@@ -60,18 +60,18 @@ def encode_error(request_id: int | str | None, refused: Refused) -> bytes:
 
 
 def encode_event(request_id: int | str, event: Any) -> bytes:
-    """Encode one event of the watch that ``request_id`` began."""
+    """Encode one event of the watch that ``request_id`` started."""
     return encode_line({"id": request_id, "event": event})
 
 
 def decode_reply(line: bytes) -> Reply:
-    """Read a reply of another process of the cluster.
+    """Decode a reply from another process of the cluster.
 
-    :raises BadReply: it is something else.
+    :raises BadReply: the line is not a valid reply.
     """
     try:
         if not line.isascii():
-            # What is left raw is not looked into.
+            # Check the UTF-8 here, because Raw fields stay undecoded.
             line.decode()
         read = _decode(line)
         if read.error is not msgspec.UNSET:
@@ -91,5 +91,5 @@ def decode_reply(line: bytes) -> Reply:
 
 
 def _code(code: str) -> Code:
-    # A later release may know more codes; of one unknown here nothing is known.
+    # A later release may add codes. Treat them as errors with an unknown outcome.
     return cast("Code", code) if code in CODES else "internal"

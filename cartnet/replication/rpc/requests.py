@@ -1,4 +1,4 @@
-"""A request: one line that asks for one call."""
+"""Encodes, decodes and validates request lines."""
 
 from __future__ import annotations
 
@@ -33,16 +33,17 @@ NO_ARGUMENTS: Final = msgspec.Raw(b"{}")
 class Request(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """One request, its arguments not looked at.
+    """One request, with its arguments still undecoded.
 
-    :ivar id: the caller's; unique among those of the connection still in flight.
+    :ivar id: chosen by the caller, and unique among the connection's requests in
+        flight.
     :ivar args: a JSON value, for :func:`~cartnet.shop.api.arguments.decode_arguments`.
-    :ivar session: what a login gave, or None: the connection's last one.
+    :ivar session: a session token, or None to use the connection's last login.
     :ivar key: the caller's idempotency key, or None.
-    :ivar stale: a read may be answered without a majority.
+    :ivar stale: whether a read may be answered without consulting a majority.
     """
 
-    # Plain types: the forms' own checks would cost three times as much here.
+    # Plain types, because msgspec's constraints would triple the cost of decoding.
     id: int | str
     call: str
     args: msgspec.Raw = NO_ARGUMENTS
@@ -57,10 +58,10 @@ _values = msgspec.structs.astuple
 
 
 class BadLine(Exception):
-    """A line that is no request.
+    """A line is not a valid request.
 
-    :ivar id: the id to answer, or None where the line has no usable one.
-    :ivar refused: the answer.
+    :ivar id: the id to reply to, or None if the line has no usable one.
+    :ivar error: the error to reply with.
     """
 
     def __init__(self, request_id: int | str | None, message: str) -> None:
@@ -70,11 +71,11 @@ class BadLine(Exception):
 
 
 def decode_request(line: bytes) -> Request:
-    """Read a request's line, all but its arguments.
+    """Decode a request line, leaving its arguments undecoded.
 
-    :raises BadLine: for anything else, with its id where it has a usable one.
+    :raises BadLine: the line is invalid. The error has its id, if that is usable.
     """
-    # An escape may hide NUL or half a surrogate pair, hence the exact way for all.
+    # An escape may hide NUL or a lone surrogate, so such lines take the strict path.
     if BACKSLASH not in line:
         try:
             if not line.isascii():
@@ -111,7 +112,7 @@ def encode_request(
 
 
 def _is_sound(request: Request, line: bytes) -> bool:
-    """Whether nothing can be wrong with a request that was decoded; fast."""
+    """Return True if cheap checks show that a decoded request is certainly valid."""
     request_id, call, args, session, key, stale = _values(request)
     fields = 2
     colons = line.count(COLON)
@@ -132,7 +133,7 @@ def _is_sound(request: Request, line: bytes) -> bool:
         fields += 1
         if call not in READS:
             return False
-    # As many colons as fields are present: no key stands twice.
+    # One colon per field means that no key is repeated.
     if colons != fields or not 0 < len(call) <= CALL_CHARACTERS_MAX:
         return False
     if isinstance(request_id, str):

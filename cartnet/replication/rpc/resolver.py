@@ -1,7 +1,7 @@
-"""Host names: what they stand for, asked so that a silent name server holds up nobody.
+"""Resolves host names so that an unresponsive name server blocks nothing.
 
-An answer may take half a minute, and a thread that waits for one cannot be stopped. So
-each question has a thread of its own, which ends with the process at the latest.
+A lookup can take half a minute, and its thread cannot be interrupted. Each lookup
+therefore runs in its own daemon thread, which does not delay the process's exit.
 """
 
 from __future__ import annotations
@@ -26,22 +26,22 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall
 
 LookUp: TypeAlias = Callable[[str], Sequence[str]]
-"""Gives the IP addresses of a host; raises OSError, or UnicodeError, where it has none
-that anybody knows."""
+"""Returns a host's IP addresses, or raises OSError or UnicodeError if it has none."""
 
 
 def look_up(host: str) -> Sequence[str]:
-    """Ask the system; see :data:`LookUp`."""
+    """Resolve a host with the system's resolver; see :data:`LookUp`."""
     found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     return tuple(dict.fromkeys(str(address[0]) for *_, address in found))
 
 
 @dataclass(frozen=True)
 class _Question:
-    """A look-up in hand.
+    """A lookup in progress.
 
-    :ivar waiting: those who are told of the answer, unless it comes too late.
-    :ivar patience: active until then.
+    :ivar waiting: the Deferreds to fire at the result or the timeout, whichever is
+        first.
+    :ivar timeout: the timer, which is active until then.
     """
 
     waiting: list[Deferred[Sequence[str]]]
@@ -49,7 +49,7 @@ class _Question:
 
 
 class Names:
-    """Knows the addresses of hosts, for a process that runs."""
+    """Resolves host names in a running reactor, and remembers the last results."""
 
     def __init__(self, reactor: Any, look_up: LookUp = look_up) -> None:
         self._reactor = reactor
@@ -60,8 +60,8 @@ class Names:
     def addresses(self, host: str) -> Deferred[Sequence[str]]:
         """Fire with a host's IP addresses, within ``LOOK_UP_SECONDS_MAX``.
 
-        Where nobody says them by then these are the last ones known. Fails with
-        ``DNSLookupError`` where there are none.
+        If the lookup fails or times out, use the last known addresses. Fail with
+        ``DNSLookupError`` if there are none.
         """
         if isIPAddress(host) or isIPv6Address(host):
             return succeed((host,))
@@ -113,14 +113,15 @@ def find_here(
     wait: Callable[[Sequence[str]], None],
     look_up: LookUp = look_up,
 ) -> dict[str, str]:
-    """Find out which hosts this machine is, before a reactor runs.
+    """Find which of ``hosts`` name this machine. Blocks, so call it before the reactor.
 
-    At a machine's start its name may be known later than this process begins. So this
-    waits, for ever, as long as none of the hosts is here and one may yet turn out to
-    be. What is not known after ``PLACING_SECONDS_MAX`` is another's where one is here.
+    At boot, the machine's name may become resolvable only after this process starts.
+    This therefore waits indefinitely while no host is local and some are unresolved.
+    Once one is local, hosts that are unresolved after ``PLACING_SECONDS_MAX`` count as
+    remote.
 
-    :param wait: told, once, for which names it waits.
-    :return: the hosts that are here, each with an address to listen on.
+    :param wait: called once with the unresolved names, if it has to keep waiting.
+    :return: the local hosts, each with an address to listen on.
     """
     tried: set[str] = set()
     known: dict[str, str | None] = {}
@@ -152,7 +153,7 @@ def find_here(
 
 
 def _own_address(addresses: Sequence[str]) -> str | None:
-    """The first that can be bound to; IPv4 first, which names once meant alone."""
+    """Return the first address that can be bound, preferring IPv4, or None."""
     for address in sorted(addresses, key=isIPv6Address):
         family = socket.AF_INET6 if isIPv6Address(address) else socket.AF_INET
         try:

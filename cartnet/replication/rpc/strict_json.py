@@ -1,7 +1,8 @@
-"""JSON read exactly as RFC 8259 has it, faults named, and with bounds on what it holds.
+"""A strict JSON parser (RFC 8259) that limits size and depth and names each fault.
 
-The slow way: typed decoding takes nearly every line, and what it cannot vouch for or
-refuses comes here, where a fault leaves the rest readable, above all the request's id.
+This is the slow path, for the few lines that typed decoding rejects or cannot vouch
+for. After a fault the rest stays readable, so the error reply can carry the request's
+id.
 """
 
 from __future__ import annotations
@@ -19,11 +20,11 @@ from cartnet.base.limits import INTEGER_MAX, JSON_DEPTH_MAX, JSON_SIGNS_MAX
 from cartnet.base.quoting import shown
 
 _INTEGER_DIGITS_MAX = len(str(INTEGER_MAX))
-# Possessive, and content with a string that never ends: never quadratic.
+# Possessive, and accepts an unterminated string, so matching is never quadratic.
 _TOKENS = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[\[{]++|[\]}]++', re.DOTALL)
 _SIGNS = '",[]{}'
 BACKSLASH, COLON = b"\\:"
-"""What tells whether a line has to be read exactly; numbers are quicker to look for."""
+"""The bytes that decide whether a line needs strict parsing, as integers for speed."""
 
 _UNFIT = re.compile("[\0\ud800-\udfff]")
 
@@ -36,16 +37,16 @@ _decode_id = msgspec.json.Decoder(_Identified).decode
 
 
 class NotJson(ValueError):
-    """The bytes are no JSON text at all."""
+    """The bytes are not JSON at all."""
 
 
 @dataclass
 class Exact:
-    """A JSON text, read.
+    """The result of parsing one JSON text.
 
-    :ivar value: what it says; where there is a fault, only roughly.
-    :ivar fault: the first thing in it that is not permitted, as a sentence, or None.
-    :ivar repeated: the keys that its outermost object holds more than once.
+    :ivar value: the parsed value, which is only approximate if there is a fault.
+    :ivar fault: a sentence that describes the first violation, or None.
+    :ivar repeated: the keys that occur more than once in the outermost object.
     """
 
     value: Any = None
@@ -83,9 +84,9 @@ class Exact:
 
 
 def read_exactly(line: bytes) -> Exact:
-    """Read one JSON text.
+    """Parse one JSON text.
 
-    :raises NotJson: where there is none; a sentence says why.
+    :raises NotJson: the bytes are not JSON. The message gives the reason.
     """
     try:
         text = line.decode()
@@ -93,7 +94,7 @@ def read_exactly(line: bytes) -> Exact:
         raise NotJson(f"byte {error.start} is not UTF-8") from None
     exact = Exact()
     if sum(map(text.count, _SIGNS)) > JSON_SIGNS_MAX:
-        # Values cost many times what their bytes do: none but the id is made.
+        # Parsed values take far more memory than their text, so extract only the id.
         exact.faulty(
             f"the JSON has more than {JSON_SIGNS_MAX} quotes, commas and brackets"
         )
@@ -120,7 +121,7 @@ def read_exactly(line: bytes) -> Exact:
 
 
 def _id_alone(line: bytes) -> dict[str, Any]:
-    """Read the ``id`` of an object, if there is one and all around it is JSON."""
+    """Return a dict with only the object's ``id``, or an empty one if that fails."""
     try:
         return {"id": _decode_id(line).id}
     except (msgspec.MsgspecError, RecursionError):
@@ -132,7 +133,10 @@ def _refuse_constant(name: str) -> NoReturn:
 
 
 def has_unfit(value: object) -> bool:
-    """Whether a string in a value of bounded depth could not be stored."""
+    """Return whether any string in a value contains NUL or a lone surrogate.
+
+    Such strings cannot be stored. The value's depth must already be limited.
+    """
     if isinstance(value, str):
         return _UNFIT.search(value) is not None
     if isinstance(value, dict):
@@ -141,10 +145,10 @@ def has_unfit(value: object) -> bool:
 
 
 def _cut_below(text: str, depth_max: int) -> str | None:
-    """Put null for all that lies deeper than ``depth_max``; None if nothing does.
+    """Replace everything deeper than ``depth_max`` with null; None if nothing is.
 
-    Iterative, because the depth is the sender's choice. Text that does not close what
-    it opens comes out as it is no JSON either.
+    This is iterative, because the sender chooses the depth. Unbalanced text stays
+    invalid.
     """
     depth = 0
     kept: list[str] = []

@@ -1,4 +1,4 @@
-"""Members that answer as a test tells them to, on a simulated network."""
+"""Fake group members with scripted replies, on a simulated network."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def _send_away(leader: str | None, request: dict[str, Any]) -> dict[str, Any]:
 
 
 class Conversation(Protocol):
-    """The member's end of a connection."""
+    """The server side of a connection to a scripted member."""
 
     def __init__(self, member: ScriptedMember) -> None:
         self.member = member
@@ -82,13 +82,13 @@ class Conversation(Protocol):
 
 
 class ScriptedMember:
-    """One member of a group.
+    """A fake member whose replies the test controls.
 
-    :ivar leads: what it says of itself in its hello and its heartbeats.
-    :ivar term: likewise.
-    :ivar answer: what it answers to a request; None is silence.
-    :ivar hangs: it hears everything and answers nothing.
-    :ivar asked_for: the requests that came, heartbeats left out.
+    :ivar leads: whether it claims to lead in its hello and its heartbeats.
+    :ivar term: the term that it reports.
+    :ivar answer: returns the reply to a request, or None for no reply.
+    :ivar hangs: if true, it records requests but never replies.
+    :ivar requests: the requests that it received, other than heartbeats.
     """
 
     def __init__(self, world: World, group: Group, name: str) -> None:
@@ -160,7 +160,7 @@ class ScriptedMember:
 
 
 class ScriptedGroup:
-    """A group of scripted members in a world of its own, or in a given one."""
+    """A group of scripted members, in a new simulated world unless one is given."""
 
     def __init__(
         self,
@@ -190,7 +190,7 @@ class ScriptedGroup:
         )
 
     def lead(self, leader: int | None) -> None:
-        """Make one the leader, in a new term, and have the others say so."""
+        """Make one member lead in a new term, and the others redirect to it."""
         term = max(member.term for member in self.members) + 1
         for at, member in enumerate(self.members):
             member.leads = at == leader
@@ -202,7 +202,7 @@ class ScriptedGroup:
     def run(
         self, work: Coroutine[Any, Any, T] | Deferred[T], seconds_max: float = 10.0
     ) -> T:
-        """Let time pass until the work ends; return or raise what it does."""
+        """Advance time until ``work`` finishes, then return or raise its result."""
         done = ensureDeferred(work)
         results: list[Any] = []
         done.addBoth(results.append)

@@ -19,10 +19,10 @@ REQUEST_TIMEOUT = 2.0
 
 
 class Chaos:
-    """A group that does what a replicated log may do to its callers.
+    """A fake group with random crashes, hangs, elections and lost replies.
 
-    :ivar done: what was done, by key, once.
-    :ivar refused: keys that the log decided against, for good.
+    :ivar done: the keys of the commands that took effect.
+    :ivar refused: the keys of the commands that the log rejected permanently.
     """
 
     def __init__(self, seed: int) -> None:
@@ -43,14 +43,14 @@ class Chaos:
         if what < 0.1:
             return error(self.random.choice(["unavailable", "overloaded"]))
         if what < 0.2:
-            # Proposed, and committed some time later, if at all; the answer is lost.
+            # The command may commit later, but its reply is lost.
             if self.random.random() < 0.5:
                 self.clock.callLater(self.random.random(), self.decide, key)
             return self.random.choice([None, error("timeout"), error("internal")])
         return ok() if self.decide(key) else error("conflict")
 
     def decide(self, key: str) -> bool:
-        """Apply it once: a remembered key has its former answer."""
+        """Apply a command once. A repeated key gets the earlier result."""
         if key not in self.done | self.refused:
             chosen = self.done if self.random.random() < 0.8 else self.refused
             chosen.add(key)
@@ -100,12 +100,12 @@ class Chaos:
 
 
 class HonestyTests(SynchronousTestCase):
-    """Whatever happens to the group, its callers are told the truth (S10)."""
+    """Callers get accurate outcomes, whatever happens to the group (S10)."""
 
     @given(st.integers(0, 2**32))
     @examples(60)
     def test_told_the_truth(self, seed: int) -> None:
-        """An ok is done, a refusal is not and never will be, and every call ends."""
+        """Every call ends, every success took effect, and no definite error did."""
         chaos = Chaos(seed)
         chaos.run()
 
@@ -123,7 +123,7 @@ class HonestyTests(SynchronousTestCase):
                 self.assertNotIn(key, chaos.done)
 
     def test_steady_group(self) -> None:
-        """A group that is only busy loses no call."""
+        """No call fails if the group has no faults."""
         chaos = Chaos(1)
         chaos.group.lead(2)
         chaos.group.members[2].answer = lambda request: ok()

@@ -23,7 +23,7 @@ from tests.replication.client.scripted import (
 
 
 class FindingTests(SynchronousTestCase):
-    """A client whose configuration names only the first of three replicas."""
+    """The client's configuration lists only the first of three replicas."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup()
@@ -43,7 +43,7 @@ class FindingTests(SynchronousTestCase):
         self.addCleanup(finding.stop)
 
     def seat(self, *places: int, epoch: int = 0) -> None:
-        """Make these the members, and the first of them the leader."""
+        """Set the group's members by position. The first one leads."""
         self.group.lead(places[0])
         self.index += 1
         members = {self.members[at].name: self.members[at].address for at in places}
@@ -70,7 +70,7 @@ class FindingTests(SynchronousTestCase):
         self.clock.run_while(lambda: True, seconds_max=1.5 * MEMBERS_ASKED_SECONDS)
 
     def test_unknown_leader(self) -> None:
-        """It is asked for at once, not at the next turn."""
+        """A redirect to an unknown leader triggers discovery before the next poll."""
         began = self.clock.seconds()
         self.assertEqual(self.answered_by(), 0)
         self.seat(2, 0)
@@ -90,7 +90,7 @@ class FindingTests(SynchronousTestCase):
         self.assertEqual((self.answered_by(), self.book.seats("s1")), (0, None))
 
     def test_removed_member_answers_what_it_has(self) -> None:
-        """Only then its link is closed, and its feed moves on."""
+        """A removed member's link stays open until its calls are answered."""
         self.client.watch("watch_inventory", dict, lambda event: None)
         asked = self.client.call("logout", {}, resend=False)
         self.answered_by()
@@ -104,7 +104,7 @@ class FindingTests(SynchronousTestCase):
         self.assertIn("watch_inventory", self.members[1].calls)
 
     def test_recovery(self) -> None:
-        """The leader from before is left, though it goes on saying that it leads."""
+        """After a recovery the old leader is dropped, despite its claim to lead."""
         self.assertEqual(self.answered_by(), 0)
         self.seat(1, 0, epoch=7)
         self.seats["ok"]["learners"] = ["s1r0"]

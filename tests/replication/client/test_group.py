@@ -18,7 +18,7 @@ from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
 class Calling(SynchronousTestCase):
-    """A group of three and one client."""
+    """Sets up a scripted group of three and one client."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup()
@@ -43,7 +43,7 @@ class Calling(SynchronousTestCase):
         return refused
 
     def begin(self, **options: Any) -> list[Any]:
-        """Make a call and let it go on; its result appears in the list."""
+        """Start a call, and return a list that will receive its result."""
         options = {"call": "checkout", "args": {}, "resend": True, **options}
         results: list[Any] = []
         asked = self.client.call(**options)
@@ -52,17 +52,17 @@ class Calling(SynchronousTestCase):
 
 
 class FindingTests(Calling):
-    """Finding the leader (L4)."""
+    """The client finds the leader (L4)."""
 
     def test_finds_leader(self) -> None:
-        """The member that leads is found, whichever it is, and asked alone."""
+        """Whichever member leads is found, and only it gets the call."""
         for leader in range(3):
             self.lead(leader)
             self.assertEqual(self.call(self.group.client()), {"by": leader})
         self.assertEqual([len(one.asked_for) for one in self.members], [1, 1, 1])
 
     def test_stays_with_leader(self) -> None:
-        """Once found it is asked at once: one connection, one round trip a call."""
+        """Later calls go straight to the known leader, on the same connection."""
         self.lead(1)
         for _ in range(5):
             self.call()
@@ -72,7 +72,7 @@ class FindingTests(Calling):
         self.assertEqual(self.members[0].asked_for, [])
 
     def test_given_up(self) -> None:
-        """A call that is cancelled, at its first sending or later, is sent no more."""
+        """A cancelled call is not retried, whichever attempt it was on."""
         for seconds in (0, 0.5):
             self.lead(0)
             self.call()
@@ -89,7 +89,7 @@ class FindingTests(Calling):
             self.assertEqual(self.members[0].asked_for, [])
 
     def test_follows_directions(self) -> None:
-        """``not_leader`` with an address leads straight there."""
+        """A ``not_leader`` redirect is followed at once."""
         self.lead(0)
         self.call()
         self.lead(2)
@@ -99,7 +99,7 @@ class FindingTests(Calling):
         self.assertLess(self.clock.seconds() - started, 0.02)
 
     def test_waits_for_election(self) -> None:
-        """While nobody leads the call is held, and sent as soon as someone does."""
+        """A call waits while there is no leader, and is sent once there is one."""
         results = self.begin()
         self.clock.run_for(1.5)
         self.assertEqual(results, [])
@@ -110,7 +110,7 @@ class FindingTests(Calling):
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 1})
 
     def test_no_leader_in_time(self) -> None:
-        """Without a leader by the deadline it is unavailable: nothing was done."""
+        """With no leader by the deadline, the call fails as ``unavailable``."""
         started = self.clock.seconds()
         refused = self.refused()
 
@@ -119,14 +119,14 @@ class FindingTests(Calling):
         self.assertLessEqual(self.clock.seconds() - started, 3 + 2 * SWEEP_SECONDS)
 
     def test_all_members_down(self) -> None:
-        """With every port closed it is unavailable too, and tried all the time."""
+        """With every member down, the error is ``unavailable``."""
         for member in self.members:
             member.crash()
 
         self.assertEqual(self.refused().code, "unavailable")
 
     def test_crash_is_noticed_at_once(self) -> None:
-        """When the leader's connection breaks the next leader is found quickly."""
+        """When the leader's connection breaks, the next leader is found quickly."""
         self.lead(0)
         self.call()
         self.members[0].crash()
@@ -138,7 +138,7 @@ class FindingTests(Calling):
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 1})
 
     def test_hung_leader_is_tried_around(self) -> None:
-        """A leader that hangs, its sockets open, is left for the next one."""
+        """A leader that hangs with open sockets is abandoned for the next one."""
         self.lead(0)
         self.call()
         self.members[0].hangs = True
@@ -150,7 +150,7 @@ class FindingTests(Calling):
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 2})
 
     def test_slow_is_not_hung(self) -> None:
-        """An answer that takes its time is waited for: nothing is sent twice."""
+        """A slow reply is awaited, and the request is not sent twice."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin()
@@ -163,7 +163,7 @@ class FindingTests(Calling):
         self.assertEqual(len(self.members[0].asked_for), 1)
 
     def test_deposed_leader_without_answer(self) -> None:
-        """A leader cut off from its peers alone steps down: its calls go elsewhere."""
+        """An unanswered call moves to the new leader once the old one steps down."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin()
@@ -175,7 +175,7 @@ class FindingTests(Calling):
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 1})
 
     def test_member_of_another_secret(self) -> None:
-        """A member that does not know the secret is not spoken to."""
+        """No request is sent to a member that has the wrong secret."""
         self.lead(0)
         self.members[0].secrets = (b"another",)
 
@@ -184,10 +184,10 @@ class FindingTests(Calling):
 
 
 class OutcomeTests(Calling):
-    """What a caller is told (S10)."""
+    """The errors that a caller gets (S10)."""
 
     def test_refusal_is_passed_on(self) -> None:
-        """The group's own refusal is raised with its code, message and details."""
+        """The group's error is raised with its code, message and details."""
         self.lead(0)
         self.members[0].answer = lambda request: error("out_of_stock", shortages=[])
 
@@ -198,7 +198,7 @@ class OutcomeTests(Calling):
         self.assertEqual(refused.details, {"shortages": []})
 
     def test_leader_unavailable_for_now(self) -> None:
-        """What the leader cannot do for now is tried again, more and more slowly."""
+        """``unavailable`` from the leader is retried with backoff."""
         self.lead(0)
         self.members[0].answer = lambda request: error("unavailable")
 
@@ -208,7 +208,7 @@ class OutcomeTests(Calling):
         self.assertIn(len(self.members[0].asked_for), range(6, 20))
 
     def test_unkeyed_write_is_not_resent(self) -> None:
-        """A write without a key that was cut off is a timeout, at once."""
+        """A write without a key fails with ``timeout`` when its connection breaks."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin(resend=False)
@@ -219,7 +219,7 @@ class OutcomeTests(Calling):
         self.assertEqual(results[0].value.code, "timeout")
 
     def test_keyed_write_is_resent_with_its_key(self) -> None:
-        """A write with a key goes to the next leader with the same key."""
+        """A write with a key is sent to the next leader with the same key."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin(key="k", session="s1.x")
@@ -235,8 +235,7 @@ class OutcomeTests(Calling):
             self.assertEqual(first[name], second[name])
 
     def test_line_that_was_not_read(self) -> None:
-        """A member that could not read one of this client's lines does not say which:
-        what has no answer is asked again, by a new connection."""
+        """After an error reply without an id, the client reconnects and retries."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin(key="k")
@@ -249,7 +248,7 @@ class OutcomeTests(Calling):
         self.assertEqual(self.members[0].calls, ["checkout", "checkout"])
 
     def test_unknown_stays_unknown(self) -> None:
-        """Cut off once, a write ends in the log's answer or a timeout."""
+        """A write that was cut off ends in ``timeout`` if no leader resolves it."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin(key="k")
@@ -261,7 +260,7 @@ class OutcomeTests(Calling):
         self.assertEqual(results[0].value.code, "timeout")
 
     def test_answer_under_way_is_awaited(self) -> None:
-        """At the deadline nothing more is sent, but an answer may still come."""
+        """A reply that arrives in the grace period after the deadline is used."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         results = self.begin(key="k")
@@ -273,7 +272,7 @@ class OutcomeTests(Calling):
         self.assertEqual(results[0].value.code, "unavailable")
 
     def test_every_call_ends(self) -> None:
-        """A leader that never answers makes a timeout within a second of grace."""
+        """If the leader never replies, the call times out soon after its deadline."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         started = self.clock.seconds()
@@ -282,20 +281,20 @@ class OutcomeTests(Calling):
         self.assertLess(self.clock.seconds() - started, 4)
 
     def test_own_deadline(self) -> None:
-        """A caller's own deadline counts instead of the client's."""
+        """A call's own deadline overrides the client's timeout."""
         self.refused(deadline=self.clock.seconds() + 0.5)
 
         self.assertLess(self.clock.seconds(), 0.7)
 
     def test_stale_read_needs_no_leader(self) -> None:
-        """A stale read is answered by any member while nobody leads."""
+        """Any member answers a stale read while there is no leader."""
         for member in self.members:
             member.answer = lambda request: ok(stale=request.get("stale"))
 
         self.assertEqual(self.call(call="get_cart", stale=True), {"stale": True})
 
     def test_stopped(self) -> None:
-        """Stopping ends what is under way, each as honestly as it can be said."""
+        """After a stop, sent calls get ``timeout`` and new ones ``unavailable``."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         sent = self.begin(key="k")
@@ -307,7 +306,7 @@ class OutcomeTests(Calling):
         self.assertEqual(self.refused().code, "unavailable")
 
     def test_stopped_while_waiting(self) -> None:
-        """What was never sent is unavailable, and no timer is left behind."""
+        """A stop fails unsent calls with ``unavailable``, and leaves no timer."""
         waiting = self.begin()
         self.clock.run_for(0.1)
         self.client.stop()
@@ -318,17 +317,17 @@ class OutcomeTests(Calling):
 
 
 class BoundTests(Calling):
-    """Calls under way have bounds."""
+    """The limits on calls in flight."""
 
     def test_too_many_calls(self) -> None:
-        """One call too many is refused at once, and loses nothing."""
+        """A call over the limit is rejected at once, without affecting the others."""
         calls = [self.begin() for _ in range(CALLS_PER_GROUP_MAX)]
 
         self.assertEqual(self.refused().code, "overloaded")
         self.assertEqual([result for result in calls if result], [])
 
     def test_full_link(self) -> None:
-        """More than a connection's share waits its turn, and every call is done."""
+        """Calls over a link's limit wait for room, and all of them complete."""
         self.lead(0)
         self.call()
         self.members[0].answer = lambda request: None
@@ -345,7 +344,7 @@ class BoundTests(Calling):
         self.assertEqual(sum(bool(result) for result in calls), len(calls))
 
     def test_full_link_at_the_deadline(self) -> None:
-        """What never got its turn was certainly not done."""
+        """A call that never got room on the link fails with ``unavailable``."""
         self.lead(0)
         self.members[0].answer = lambda request: None
         calls = [self.begin(key="k") for _ in range(CALLS_PER_LINK_MAX + 1)]
@@ -356,8 +355,7 @@ class BoundTests(Calling):
         self.assertEqual(codes[-1], "unavailable")
 
     def test_full_link_after_all_deadlines(self) -> None:
-        """Where a process was held until those in turn are late, all of them end with
-        the first answer that it reads."""
+        """One reply releases hundreds of overdue waiters without deep recursion."""
         self.lead(0)
         self.call()
         self.members[0].answer = lambda request: None
@@ -377,7 +375,7 @@ class BoundTests(Calling):
 
 
 class MemberTests(Calling):
-    """Calls to one member, whoever leads."""
+    """Calls to one named member, whether or not it leads."""
 
     def ask(self, name: str, **options: Any) -> Any:
         return msgspec.json.decode(
@@ -385,20 +383,20 @@ class MemberTests(Calling):
         )
 
     def test_asks_that_member(self) -> None:
-        """The named member is asked, and no other."""
+        """Only the named member gets the call."""
         self.members[2].answer = lambda request: ok(replica="s1r2")
 
         self.assertEqual(self.ask("s1r2"), {"replica": "s1r2"})
         self.assertEqual(self.members[0].conversations, [])
 
     def test_refusal(self) -> None:
-        """Its refusal is the caller's, ``not_leader`` included."""
+        """The member's error is raised, even if it is ``not_leader``."""
         with self.assertRaises(Refused) as caught:
             self.ask("s1r2")
         self.assertEqual(caught.exception.code, "not_leader")
 
     def test_dead_member(self) -> None:
-        """A dead one is unavailable at once, not after the time-out."""
+        """A dead member is ``unavailable`` at once, not after the timeout."""
         self.members[2].crash()
         with self.assertRaises(Refused) as caught:
             self.ask("s1r2")
@@ -407,7 +405,7 @@ class MemberTests(Calling):
         self.assertLess(self.clock.seconds(), 0.1)
 
     def test_hung_member(self) -> None:
-        """One that does not answer is a timeout within the time given."""
+        """A hung member gives ``timeout`` after the given time."""
         self.members[2].hangs = True
         with self.assertRaises(Refused) as caught:
             self.ask("s1r2", timeout=0.5)
@@ -416,6 +414,6 @@ class MemberTests(Calling):
         self.assertLess(self.clock.seconds(), 0.7)
 
     def test_unknown_member(self) -> None:
-        """There is no such member to ask."""
+        """An unknown name raises KeyError."""
         with self.assertRaises(KeyError):
             self.ask("s9r9")

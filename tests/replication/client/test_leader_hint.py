@@ -8,19 +8,17 @@ from cartnet.replication.client.leader_hint import Belief
 
 
 class BeliefTests(SynchronousTestCase):
-    """Whom a client takes for the leader."""
+    """Which member a client believes to be the leader."""
 
     def setUp(self) -> None:
         self.belief = Belief()
 
     def test_own_word(self) -> None:
-        """A member that says it leads is believed."""
         self.belief.claims("s1r1", 3, 0)
 
         self.assertEqual(self.belief.leader, "s1r1")
 
     def test_higher_term(self) -> None:
-        """Of two that say they lead the one of the higher term is believed."""
         self.belief.claims("s1r1", 3, 0)
         self.belief.claims("s1r2", 4, 0)
         self.belief.claims("s1r1", 3, 0)
@@ -28,14 +26,14 @@ class BeliefTests(SynchronousTestCase):
         self.assertEqual(self.belief.leader, "s1r2")
 
     def test_hello_does_not_overrule(self) -> None:
-        """A claim without a term counts only where nobody is believed in."""
+        """A claim without a term is accepted only if no leader is known."""
         self.belief.claims("s1r1", 3, 0)
         self.belief.claims("s1r2", None, 0)
 
         self.assertEqual(self.belief.leader, "s1r1")
 
     def test_founded_anew(self) -> None:
-        """A leader of a lower term is believed once the former one is gone."""
+        """A claim with a lower term is accepted once the known leader is lost."""
         self.belief.claims("s1r1", 30, 0)
         self.belief.lost("s1r1")
         self.belief.claims("s1r2", 1, 0)
@@ -43,14 +41,13 @@ class BeliefTests(SynchronousTestCase):
         self.assertEqual(self.belief.leader, "s1r2")
 
     def test_directions_are_followed(self) -> None:
-        """The member that the believed leader names is believed next."""
         self.belief.claims("s1r1", 3, 0)
         self.belief.denies("s1r1", "s1r2", 1)
 
         self.assertEqual(self.belief.leader, "s1r2")
 
     def test_no_running_to_and_fro(self) -> None:
-        """Two members that name each other are not believed at once."""
+        """If two members redirect to each other, the second redirect is ignored."""
         self.belief.denies("s1r1", "s1r2", 1)
         self.belief.denies("s1r2", "s1r1", 1.001)
         self.assertIsNone(self.belief.leader)
@@ -59,7 +56,7 @@ class BeliefTests(SynchronousTestCase):
         self.assertEqual(self.belief.leader, "s1r1")
 
     def test_leads_but_does_not_serve_yet(self) -> None:
-        """One that has just sent us away is believed a little later, not at once."""
+        """A member that has just denied leading is believed only after a delay."""
         self.belief.denies("s1r1", None, 1)
         self.belief.claims("s1r1", 3, 1.001)
         self.assertIsNone(self.belief.leader)
@@ -68,7 +65,7 @@ class BeliefTests(SynchronousTestCase):
         self.assertEqual(self.belief.leader, "s1r1")
 
     def test_others_do_not_count(self) -> None:
-        """What a follower says does not shake the belief in another member."""
+        """Reports about other members do not change the known leader."""
         self.belief.claims("s1r1", 3, 0)
         self.belief.denies("s1r0", "s1r2", 1)
         self.belief.lost("s1r2")
@@ -88,7 +85,7 @@ class BeliefTests(SynchronousTestCase):
     def test_own_denial_ends_it(
         self, steps: list[tuple[str, str, str | None, int]]
     ) -> None:
-        """Nobody who has just denied or been lost is believed, whatever came before."""
+        """A member that has just denied leading, or been lost, is never the hint."""
         belief = Belief()
         for at, (what, name, named, term) in enumerate(steps):
             now = at / 1000

@@ -15,30 +15,30 @@ def refused(code: str) -> Refused:
 
 
 class OutcomeTests(SynchronousTestCase):
-    """What a call's sendings add up to (S10)."""
+    """The error that results from a call's failed attempts (S10)."""
 
     def test_nothing_sent(self) -> None:
-        """A call that was never sent is unavailable."""
+        """A call that was never sent is ``unavailable``."""
         outcome = Outcome("s1", resend=True, keyed=True)
 
         self.assertEqual(outcome.error().code, "unavailable")
 
     def test_last_reason_is_told(self) -> None:
-        """A leader's own reason for being unavailable is the one that is told."""
+        """The leader's own ``unavailable`` message is passed on."""
         outcome = Outcome("s1", resend=True, keyed=True)
 
         self.assertIs(outcome.refused(refused("unavailable")), Next.PAUSE)
         self.assertEqual(outcome.error().message, "unavailable, said the server")
 
     def test_key_that_finds_out(self) -> None:
-        """The key is named as what finds out where the call has one."""
+        """The timeout message mentions the key only if the call has one."""
         for keyed in (True, False):
             outcome = Outcome("s1", resend=keyed, keyed=keyed)
             outcome.lost()
             self.assertEqual("the same key" in outcome.error().message, keyed)
 
     def test_unknown_then_refused_for_now(self) -> None:
-        """After an unknown outcome a refusal that is not the log's proves nothing."""
+        """A temporary error does not resolve an earlier unknown outcome."""
         for code in ("not_leader", "unavailable", "overloaded", "rate_limited"):
             outcome = Outcome("s1", resend=True, keyed=True)
             self.assertIs(outcome.lost(), Next.SEEK)
@@ -46,7 +46,7 @@ class OutcomeTests(SynchronousTestCase):
             self.assertEqual(outcome.error().code, "timeout")
 
     def test_unknown_then_session_gone(self) -> None:
-        """A write whose session ended between two sendings may have been done."""
+        """A write whose session ended between two attempts may have taken effect."""
         outcome = Outcome("s1", resend=True, keyed=True)
         outcome.lost()
 
@@ -54,7 +54,7 @@ class OutcomeTests(SynchronousTestCase):
         self.assertEqual(outcome.error().code, "timeout")
 
     def test_read_after_unknown(self) -> None:
-        """A read has no outcome: its last answer stands."""
+        """A read never has an unknown outcome, so its last error is reported."""
         outcome = Outcome("s1", resend=True, keyed=False, reads=True)
         outcome.lost()
 
@@ -62,7 +62,7 @@ class OutcomeTests(SynchronousTestCase):
         self.assertEqual(outcome.error().code, "unauthenticated")
 
     def test_read_in_vain(self) -> None:
-        """A read that nobody answered has done nothing: it is unavailable."""
+        """An unanswered read is ``unavailable``, because it had no effect."""
         outcome = Outcome("s1", resend=True, keyed=False, reads=True)
         outcome.lost()
         for code in OUTCOME_UNKNOWN:
@@ -71,7 +71,7 @@ class OutcomeTests(SynchronousTestCase):
         self.assertEqual(outcome.error().code, "unavailable")
 
     def test_not_resent(self) -> None:
-        """What may not be sent twice ends at the first unknown outcome."""
+        """A call that is not idempotent ends at the first unknown outcome."""
         for code in OUTCOME_UNKNOWN:
             outcome = Outcome("s1", resend=False, keyed=False)
             self.assertIs(outcome.refused(refused(code)), Next.RAISE)
@@ -85,7 +85,7 @@ class OutcomeTests(SynchronousTestCase):
         st.sampled_from(LOG_DECIDED),
     )
     def test_log_decides(self, before: list[str], decided: str) -> None:
-        """Whatever came before, the log's answer is the one that is told."""
+        """An error that the log decided is reported, whatever came before."""
         outcome = Outcome("s1", resend=True, keyed=True)
         for code in before:
             then = outcome.lost() if code == "lost" else outcome.refused(refused(code))
@@ -97,7 +97,7 @@ class OutcomeTests(SynchronousTestCase):
 
     @given(st.lists(st.sampled_from([*sorted(CODES), "lost"]), max_size=8))
     def test_honest(self, codes: list[str]) -> None:
-        """After an unknown outcome only the log's answer or a timeout is told."""
+        """After an unknown outcome, the error is ``timeout`` or the log's own."""
         outcome = Outcome("s1", resend=True, keyed=True)
         unknown = False
         for code in codes:

@@ -10,7 +10,7 @@ from tests.replication.client.scripted import ScriptedGroup, ScriptedMember, err
 
 
 class WatchTests(SynchronousTestCase):
-    """A feed that survives its sources."""
+    """A watch fails over between members."""
 
     def setUp(self) -> None:
         self.group = ScriptedGroup("it", "inventory")
@@ -33,7 +33,7 @@ class WatchTests(SynchronousTestCase):
         self.events.append(msgspec.json.decode(raw)["revision"])
 
     def source(self) -> ScriptedMember:
-        """The member that was asked last."""
+        """Return the one member that has received the subscription."""
         asked = [
             member for member in self.group.members if "watch_inventory" in member.calls
         ]
@@ -41,7 +41,7 @@ class WatchTests(SynchronousTestCase):
         return asked[0]
 
     def test_events(self) -> None:
-        """Each event is handed on, and the first says that the feed is followed."""
+        """Events are delivered, and the first one reports the watch as live."""
         source = self.source()
         self.assertEqual(self.states, [])
         source.push(revision=3)
@@ -52,7 +52,7 @@ class WatchTests(SynchronousTestCase):
         self.assertEqual(self.states, [True])
 
     def test_resumes_elsewhere(self) -> None:
-        """Where a source ends another goes on from the last revision."""
+        """After a crash, the watch resumes elsewhere from the last revision."""
         source = self.source()
         source.push(revision=7)
         self.clock.run_for(0.1)
@@ -66,7 +66,7 @@ class WatchTests(SynchronousTestCase):
         self.assertEqual(after.asked_for[-1]["args"], {"from_revision": 7})
 
     def test_silent_source_is_replaced(self) -> None:
-        """A source that is silent for too long is told to stop, and left."""
+        """A subscription that is silent for too long is cancelled."""
         source = self.source()
         source.push(revision=7)
         self.clock.run_for(FEED_SILENCE_SECONDS_MAX - 0.5)
@@ -79,7 +79,7 @@ class WatchTests(SynchronousTestCase):
         self.assertEqual(self.states, [True, False])
 
     def test_late_event_of_a_left_source(self) -> None:
-        """What a source says after it was left is not handed on."""
+        """Events from a member that the watch has left are ignored."""
         source = self.source()
         source.push(revision=7)
         self.clock.run_for(0.1)
@@ -90,7 +90,7 @@ class WatchTests(SynchronousTestCase):
         self.assertEqual(self.events, [7])
 
     def test_refused(self) -> None:
-        """A member that refuses is passed over; all of them are asked in turn."""
+        """When members reject the subscription, each is tried in turn, with backoff."""
         self.watch.stop()
         for member in self.group.members:
             member.asked_for.clear()
@@ -102,7 +102,7 @@ class WatchTests(SynchronousTestCase):
         self.assertTrue(all(count in range(1, 8) for count in counts), counts)
 
     def test_users_feed(self) -> None:
-        """A user's feed brings the session along, at every source."""
+        """A user's feed sends its session to every member that it tries."""
         self.watch.stop()
         self.clock.run_for(0.1)
         for member in self.group.members:
@@ -115,7 +115,7 @@ class WatchTests(SynchronousTestCase):
             self.assertEqual({one["session"] for one in member.asked_for}, {"s1.x"})
 
     def test_end_of_the_session(self) -> None:
-        """Who has no session, or none any more, is told once and left alone."""
+        """An invalid or ended session stops the watch, and is reported once."""
         self.watch.stop()
         self.clock.run_for(0.1)
         for at_once in (True, False):
@@ -146,7 +146,7 @@ class WatchTests(SynchronousTestCase):
             self.assertEqual(calls, ["watch_cart"])
 
     def test_nobody_there(self) -> None:
-        """While nobody is there it is tried again and again, at a bounded rate."""
+        """The watch keeps retrying while all members are down."""
         for member in self.group.members:
             member.crash()
         self.clock.run_for(10)
@@ -158,7 +158,7 @@ class WatchTests(SynchronousTestCase):
         self.assertEqual(self.source(), self.group.members[2])
 
     def test_stop(self) -> None:
-        """A stopped watch is cancelled, and leaves no timer behind."""
+        """Stopping cancels the subscription, and leaves no timer."""
         source = self.source()
         self.watch.stop()
         self.clock.run_for(0.1)

@@ -1,4 +1,4 @@
-"""A listener with a host that does as a test says, and connections to it."""
+"""A listener with a fake responder, and in-memory connections to it."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class _Subscription:
 
 
 class Source:
-    """What is watched: one event at once, and who watches."""
+    """A fake feed that records its subscriptions and sends each one event at once."""
 
     def __init__(self) -> None:
         self.subscriptions: list[_Subscription] = []
@@ -65,7 +65,7 @@ def logger(events: list[LogEvent]) -> Logger:
 
 
 def seams(clock: Clock) -> Seams:
-    """The outside world, as far as connections need it."""
+    """Return a minimal environment, with only what connections need."""
     numbers = count(1)
 
     def token_bytes(size: int) -> bytes:
@@ -86,10 +86,10 @@ def seams(clock: Clock) -> Seams:
 
 
 class Host:
-    """Answers each call from ``answers``; one that is not there is never answered.
+    """A fake replica. Calls that are not in ``answers`` are left pending.
 
-    :ivar asked: the requests that came, with whether they were trusted.
-    :ivar waiting: those without an answer.
+    :ivar requests: each request received, with whether its caller was trusted.
+    :ivar waiting: the Deferreds of the pending calls.
     """
 
     secrets = SECRETS
@@ -137,7 +137,7 @@ def refuse(code: Any) -> Callable[[Request], Any]:
 
 
 class Transport(StringTransport):
-    """Remembers whether it was cut off."""
+    """A transport that records whether it was aborted."""
 
     aborted = False
 
@@ -148,7 +148,7 @@ class Transport(StringTransport):
 
 
 class Visit:
-    """One connection to the listener."""
+    """One in-memory connection to the listener."""
 
     def __init__(self, listening: Listening, host: str) -> None:
         self.transport = Transport()
@@ -176,7 +176,7 @@ class Visit:
         self.say(encode_request(request_id, call, args, **more))
 
     def heard_lines(self) -> list[bytes]:
-        """What was said since this was asked last."""
+        """Return and clear the lines that the listener has sent."""
         lines = self.transport.value().split(b"\n")
         self.transport.clear()
         assert lines.pop() == b"", "each line has its end"
@@ -186,17 +186,17 @@ class Visit:
         return [msgspec.json.decode(line) for line in self.heard_lines()]
 
     def codes(self) -> list[tuple[Any, str]]:
-        """The ids and the error codes of what was said since; ``ok`` for none."""
+        """Return and clear the replies as (id, error code or ``ok``) pairs."""
         return [(r["id"], r.get("error", {}).get("code", "ok")) for r in self.heard()]
 
     def begin_hello(self, mine: Identity) -> Handshake:
-        """Say hello as the dialer, and no more."""
+        """Send the dialer's hello, without going on with the handshake."""
         handshake = Handshake("dialer", lambda: mine, "c", SECRETS, lambda theirs: None)
         self.say(handshake.start())
         return handshake
 
     def shake(self, mine: Identity, secrets: tuple[bytes, ...] = SECRETS) -> Handshake:
-        """Shake hands as the dialer."""
+        """Run the dialer's side of the handshake, up to sending its proof."""
         handshake = Handshake("dialer", lambda: mine, "c", secrets, lambda theirs: None)
         self.say(handshake.start())
         proof = handshake.receive(self.heard_lines()[0])
@@ -205,23 +205,23 @@ class Visit:
         return handshake
 
     def meet(self, mine: Identity) -> Visit:
-        """Shake hands and succeed."""
+        """Complete a handshake, which must succeed."""
         handshake = self.shake(mine)
         handshake.receive(self.heard_lines()[0])
         assert handshake.done
         return self
 
     def lose(self) -> None:
-        """The connection is gone."""
+        """Simulate the loss of the connection."""
         assert self.protocol is not None
         self.is_lost = True
         self.protocol.connectionLost(Failure(ConnectionDone()))
 
 
 class Listening:
-    """A listener under test.
+    """A listener under test, with its clock, responder and log.
 
-    :ivar crowded: whether its process is short of descriptors.
+    :ivar crowded: whether its process is short of file descriptors.
     """
 
     def __init__(self) -> None:
@@ -238,7 +238,7 @@ class Listening:
         return Visit(self, host)
 
     def pass_time(self, seconds: float) -> None:
-        """Let time pass, in steps as small as anything looks at it."""
+        """Advance the clock in steps that are small enough for every timer."""
         for _ in range(round(seconds * 8)):
             self.clock.advance(0.125)
 

@@ -1,4 +1,4 @@
-"""Whose files count."""
+"""Bootstrap, and the detection of lost or outdated files."""
 
 from __future__ import annotations
 
@@ -17,25 +17,25 @@ def identity(name: str, file: str, **founders: str) -> Identity:
 
 
 def having_met(name: str, file: str, **met: str) -> Identity:
-    """A member that does not know the founders yet, and has met these files."""
+    """Return a peer that is still bootstrapping and has seen these file ids."""
     return Identity("demo", name, "peer", file=file, met=met)
 
 
 def started(name: str, starts: int, incarnation: str, file: str = "") -> Identity:
-    """A member that counts, unless its file is another one."""
+    """Return an incarnation of a peer, by default on its admitted file."""
     return msgspec.structs.replace(
         identity(name, file or f"{name}1"), starts=starts, incarnation=incarnation
     )
 
 
 class FormationTests(SynchronousTestCase):
-    """A group of three, as one of them sees it."""
+    """A group of three, from the viewpoint of member b."""
 
     def formation(self, **founders: str) -> Formation:
         return Formation("b", MEMBERS, Life("b1", 3, "now"), founders, {})
 
     def test_all_are_new(self) -> None:
-        """The group forms once all members have met the same files, and not before."""
+        """The group forms once all members have seen the same files, and not before."""
         formation = self.formation()
         formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
         self.assertFalse(formation.has_met_all)
@@ -51,8 +51,7 @@ class FormationTests(SynchronousTestCase):
         self.assertIsNone(formation.found(), "once is enough")
 
     def test_said_once_kept(self) -> None:
-        """Others hear of the founders when they are on the disk, and until then of the
-        files that were met when they were decided."""
+        """Founders are announced once on disk. Until then the seen files are frozen."""
         formation = self.formation()
         formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
         formation.met(having_met("c", "c1", b="b1", a="a1"), answered=True)
@@ -68,7 +67,7 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(formation.files_met, {})
 
     def test_a_call_of_one_who_has_not_answered(self) -> None:
-        """A proof that comes with a call may be late: another may run by now."""
+        """An inbound handshake from another incarnation is ignored."""
         formation = self.formation()
         formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
         formation.met(having_met("c", "c2", a="a1", b="b1"), answered=True)
@@ -81,7 +80,7 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(formation.files_met, {"a": "a1", "c": "c2"})
 
     def test_a_late_answer(self) -> None:
-        """What one life said first may arrive last; it has met more since."""
+        """An older handshake that completes last does not overwrite a newer one."""
         formation = self.formation()
         formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
         formation.met(having_met("c", "c1"), answered=True)
@@ -92,7 +91,7 @@ class FormationTests(SynchronousTestCase):
         self.assertIsNotNone(formation.found())
 
     def test_others_have_founded(self) -> None:
-        """Who answers that it knows the founders is believed, whoever else is met."""
+        """Founders that a peer announces are adopted, whatever the others report."""
         formation = self.formation()
         formation.met(having_met("c", "c2", a="a1", b="b1"), answered=True)
         founders = {"a": "a1", "b": "b1", "c": "c1"}
@@ -101,7 +100,7 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(formation.found(), founders)
 
     def test_what_is_missing(self) -> None:
-        """A group that does not form says what it waits for."""
+        """A group that has not formed describes what it is waiting for."""
         formation = self.formation()
         self.assertEqual(formation.missing, "no answer from a and c")
         formation.met(having_met("a", "a1", b="b1"), answered=True)
@@ -110,7 +109,7 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(formation.missing, "not all the same files were met by a")
 
     def test_a_lost_file(self) -> None:
-        """A member whose file is not a founder's does not count, whoever it is."""
+        """A member whose file is not among the founders is not admitted."""
         formation = self.formation(a="a1", b="b1", c="c1")
         self.assertTrue(formation.admitted)
 
@@ -123,7 +122,7 @@ class FormationTests(SynchronousTestCase):
         self.assertFalse(self.formation(a="a1", b="b0", c="c1").admitted)
 
     def test_a_lost_file_and_a_lost_connection(self) -> None:
-        """Its acknowledgements may still come, by the connection that it has made."""
+        """A new file stays unadmitted after its member disconnects."""
         formation = self.formation(a="a1", b="b1", c="c1")
         formation.met(identity("c", "c2"), answered=True)
 
@@ -132,8 +131,7 @@ class FormationTests(SynchronousTestCase):
         self.assertFalse(formation.counts("c"))
 
     def test_an_old_copy(self) -> None:
-        """A member that starts as often as before, or less often, has an old copy: it
-        does not count, nor is it brought up to date as if its file were new."""
+        """An old copy is detected by its start count, and never admitted."""
         formation = self.formation(a="a1", b="b1", c="c1")
         formation.met(started("c", 4, "first"), answered=True)
         self.assertTrue(formation.note_lives())
@@ -151,7 +149,7 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(formation.lives, {"c": Life("c1", 5, "second")})
 
     def test_too_many_are_lost(self) -> None:
-        """A group that has lost most of its files waits for somebody to repair it."""
+        """A group that has lost most of its files reports that it has stopped."""
         founders = {"a": "a1", "b": "b1", "c": "c1"}
         formation = self.formation(**founders)
         self.assertIsNone(formation.stopped)
@@ -164,7 +162,7 @@ class FormationTests(SynchronousTestCase):
         self.assertIsNone(formation.stopped)
 
     def test_own_file_is_lost(self) -> None:
-        """A replica without its file counts itself among those that are lost."""
+        """A replica counts its own unadmitted file among the lost ones."""
         formation = self.formation(a="a1", b="b0", c="c1")
         self.assertIsNone(formation.stopped)
 
@@ -174,7 +172,7 @@ class FormationTests(SynchronousTestCase):
         self.assertIsNone(self.formation().stopped, "not formed yet")
 
     def test_own_old_copy(self) -> None:
-        """A replica hears that it has one from whoever has met it with a newer."""
+        """A replica learns from its peers that its own file is an old copy."""
         formation = self.formation(a="a1", b="b1", c="c1")
 
         for file, starts, incarnation, newer in (
@@ -189,7 +187,7 @@ class FormationTests(SynchronousTestCase):
             self.assertEqual(formation.knows_newer(other), newer, lives)
 
     def test_lives_of_files_that_count(self) -> None:
-        """Whose file does not count may say what it likes of its starts."""
+        """The incarnations of unadmitted files are not recorded."""
         formation = self.formation(a="a1", b="b1", c="c1")
         formation.met(started("c", 9, "x", file="c0"), answered=True)
 

@@ -1,4 +1,4 @@
-"""A replica's gate: what waits, what is lost, and what passes all the same."""
+"""The fault gate: which events it delays, drops or lets through."""
 
 from __future__ import annotations
 
@@ -47,10 +47,10 @@ class GateTestCase(SynchronousTestCase):
 
 
 class GateTests(GateTestCase):
-    """What happens to a replica passes, or waits."""
+    """Events pass through the gate, or wait in its queue."""
 
     def test_order(self) -> None:
-        """What came during a pause is let in afterwards, in its order."""
+        """Events that arrive during a pause run afterwards, in order."""
         self.gate.enter(self.did, 1)
         self.gate.inject("pause")
         for number in (2, 3):
@@ -67,7 +67,7 @@ class GateTests(GateTestCase):
         self.assertEqual(self.done[-1], 5)
 
     def test_what_follows_from_what_waited(self) -> None:
-        """What is brought about on the way in comes after what waited before it."""
+        """An event caused by a queued event runs after the rest of the queue."""
         self.gate.inject("pause")
         self.gate.enter(lambda: self.gate.enter(self.did, "line"))
         self.gate.enter(self.did, "second")
@@ -77,7 +77,7 @@ class GateTests(GateTestCase):
         self.assertEqual(self.done, ["second", "line"])
 
     def test_one_failure(self) -> None:
-        """One that fails is logged, and the others are let in."""
+        """A queued event that raises is logged, and the others still run."""
         self.gate.inject("pause")
         self.gate.enter(int, "no number")
         self.gate.enter(self.did, 1)
@@ -88,7 +88,7 @@ class GateTests(GateTestCase):
         self.assertEqual(sum("log_failure" in event for event in self.events), 1)
 
     def test_results(self) -> None:
-        """A result, or a failure, that comes during a pause waits."""
+        """A Deferred's result or failure is delayed during a pause."""
         reading: Deferred[Any] = Deferred()
         failing: Deferred[Any] = Deferred()
         reading.addBoth(self.gate.held).addCallback(self.did)
@@ -107,7 +107,9 @@ class GateTests(GateTestCase):
         self.assertIsInstance(self.done[2].value, ValueError)
 
     def test_paused_again_at_once(self) -> None:
-        """A replica that is paused again before it went on has not gone on."""
+        """If the replica is paused again before its queue runs, the queue keeps
+        waiting.
+        """
         self.gate.inject("pause")
         self.gate.enter(self.did, 1)
         self.gate.inject("resume")
@@ -121,7 +123,7 @@ class GateTests(GateTestCase):
         self.assertEqual((self.done, self.gate.state), ([1], "alive"))
 
     def test_states(self) -> None:
-        """A fault that has begun does not begin again, nor ends twice."""
+        """Starting or ending a fault twice is a conflict."""
         cases: tuple[tuple[Fault, Fault, str, str], ...] = (
             ("pause", "resume", "paused", "paused"),
             ("isolate", "heal", "unreachable", "isolated"),
@@ -143,7 +145,7 @@ class GateTests(GateTestCase):
         self.assertEqual(caught.exception.message, message)
 
     def test_end_by_themselves(self) -> None:
-        """Faults do not outlive whoever forgot them; one that ended has no such end."""
+        """Faults expire by themselves, and a fault that has ended leaves no timer."""
         self.gate.inject("pause")
         self.gate.inject("resume")
         self.clock.advance(1)
@@ -158,7 +160,7 @@ class GateTests(GateTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_open(self) -> None:
-        """A replica that ends lets in at once what waited, and leaves no timer."""
+        """Opening the gate runs the queue at once, and leaves no timer."""
         self.gate.inject("pause")
         self.gate.inject("isolate")
         self.gate.enter(self.did, 1)
@@ -169,7 +171,7 @@ class GateTests(GateTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_open_between(self) -> None:
-        """So it is for one that was about to go on."""
+        """Opening the gate just after a resume also runs the queue at once."""
         self.gate.inject("pause")
         self.gate.enter(self.did, 1)
         self.gate.inject("resume")
@@ -181,14 +183,14 @@ class GateTests(GateTestCase):
 
 
 class ClockTests(GateTestCase):
-    """Timers of a replica that hangs."""
+    """The timers of a paused replica."""
 
     def setUp(self) -> None:
         super().setUp()
         self.timers = GatedClock(self.clock, self.gate)
 
     def test_due_meanwhile(self) -> None:
-        """Timers that fell due wait, then run by their time; others are not moved."""
+        """Overdue timers fire in order after the pause; others are unaffected."""
         self.timers.callLater(2, self.did, "second")
         self.timers.callLater(1, self.did, "first")
         self.timers.callLater(9, self.did, "later")
@@ -205,7 +207,7 @@ class ClockTests(GateTestCase):
         self.assertEqual(self.done[2:], ["later"])
 
     def test_timers_before_what_lies_in_the_sockets(self) -> None:
-        """As after SIGCONT, due timers come first."""
+        """As after SIGCONT, overdue timers fire before queued data is read."""
         self.timers.callLater(1, self.did, "timer")
         self.gate.inject("pause")
         self.gate.enter(self.did, "data")
@@ -216,7 +218,7 @@ class ClockTests(GateTestCase):
         self.assertEqual(self.done, ["timer", "data"])
 
     def test_like_any_timer(self) -> None:
-        """Timers are cancelled, moved and asked, before and after they were due."""
+        """Gated timers can be cancelled and reset, even when overdue."""
         timer = self.timers.callLater(1, self.did, 1)
         timer.delay(1)
         self.assertEqual((timer.getTime(), timer.active()), (2, True))
@@ -239,7 +241,7 @@ class ClockTests(GateTestCase):
 
 
 class Socket(StringTransport):
-    """Like Twisted's own, it is gone when its connection is."""
+    """A transport whose socket, like Twisted's, disappears with the connection."""
 
     is_gone = False
 
@@ -250,7 +252,7 @@ class Socket(StringTransport):
 
 
 class Prompt(AccumulatingProtocol):
-    """It sets its socket's options, as whoever dials does."""
+    """A protocol that sets socket options on connecting, as the dialer does."""
 
     @override
     def connectionMade(self) -> None:
@@ -261,7 +263,7 @@ class Prompt(AccumulatingProtocol):
 
 
 class DialledTests(GateTestCase):
-    """Connections that a replica makes."""
+    """A replica's outbound connections."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -281,7 +283,7 @@ class DialledTests(GateTestCase):
         return transport
 
     def test_open(self) -> None:
-        """Through an open gate bytes pass, both ways, until the end."""
+        """An open gate passes data in both directions, and reports the close."""
         transport = self.connect()
         self.assertIs(self.successResultOf(self.connecting), self.protocol)
         self.outer.dataReceived(b"in")
@@ -294,7 +296,7 @@ class DialledTests(GateTestCase):
         self.assertEqual([*self.network.connections], [])
 
     def test_paused(self) -> None:
-        """While paused nothing is read or written, or known of the connection's end."""
+        """A pause delays reads, writes and the notice that the connection has ended."""
         transport = self.connect()
         self.gate.inject("pause")
         self.outer.dataReceived(b"in")
@@ -311,7 +313,7 @@ class DialledTests(GateTestCase):
         self.assertTrue(self.protocol.closed)
 
     def test_connected_while_paused(self) -> None:
-        """A connection that comes about during a pause is heard of afterwards."""
+        """A connection that is made during a pause is reported afterwards."""
         self.gate.inject("pause")
         self.connect()
         self.assertFalse(self.protocol.made)
@@ -324,7 +326,7 @@ class DialledTests(GateTestCase):
         self.assertIs(self.successResultOf(self.connecting), self.protocol)
 
     def test_connected_and_lost_while_paused(self) -> None:
-        """One that has ended by then is heard of, too, with its end."""
+        """A connection made and lost during a pause is reported without error."""
         self.gate.inject("pause")
         transport = self.connect()
         transport.is_gone = True
@@ -338,7 +340,7 @@ class DialledTests(GateTestCase):
         self.assertTrue(self.protocol.closed)
 
     def test_isolated(self) -> None:
-        """Bytes are lost, both ways; the connection stays, and is cut when healed."""
+        """Isolation drops data both ways. The connection is aborted when it ends."""
         transport = self.connect()
         self.gate.inject("isolate")
         self.outer.dataReceived(b"in")
@@ -351,7 +353,7 @@ class DialledTests(GateTestCase):
         self.assertTrue(transport.disconnected)
 
     def test_isolated_without_a_loss(self) -> None:
-        """A connection that nothing was lost on goes on."""
+        """A connection that dropped no data survives the isolation."""
         transport = self.connect()
         self.gate.inject("isolate")
         self.gate.inject("heal")
@@ -361,14 +363,14 @@ class DialledTests(GateTestCase):
 
 
 class ConversationTests(SynchronousTestCase):
-    """Connections to a replica's own port."""
+    """Inbound connections to a replica's port."""
 
     def setUp(self) -> None:
         self.listening = Listening()
         self.host, self.clock = self.listening.host, self.listening.clock
         log = logger(self.listening.events)
         self.gate = Gate("s1r0", self.clock, log)
-        # The replica hands its listener gated seams.
+        # A real replica would give its listener a gated environment.
         outside = seams(self.clock)
         self.listening.listener = Listener(
             self.host, outside, log, REQUEST_TIMEOUT, self.gate
@@ -385,7 +387,7 @@ class ConversationTests(SynchronousTestCase):
         )
 
     def test_paused(self) -> None:
-        """Requests wait unread, answers unsent, and both go on afterwards."""
+        """A pause delays both requests and replies."""
         visit = self.listening.visit()
         visit.ask(1, "get_cart")
         self.gate.inject("pause")
@@ -400,7 +402,7 @@ class ConversationTests(SynchronousTestCase):
         self.assertEqual(visit.transport.producerState, "producing")
 
     def test_new_connection_while_paused(self) -> None:
-        """Nobody is greeted during a pause, however trusted."""
+        """A new connection gets no reply during a pause, not even a peer's."""
         visit = self.listening.visit()
         visit.begin_hello(identity())
         stranger = self.listening.visit()
@@ -416,7 +418,7 @@ class ConversationTests(SynchronousTestCase):
         self.assertEqual(stranger.codes(), [(1, "ok")])
 
     def test_lost_while_paused(self) -> None:
-        """That a connection has ended is known afterwards."""
+        """A connection that is lost during a pause is removed afterwards."""
         visit = self.listening.visit()
         self.gate.inject("pause")
         visit.lose()
@@ -425,7 +427,7 @@ class ConversationTests(SynchronousTestCase):
         self.assertEqual(self.listening.listener.connections, 0)
 
     def test_isolated(self) -> None:
-        """Lines are lost whole, both ways, and the connection goes on after that."""
+        """Isolation drops whole lines both ways, and a client's connection survives."""
         visit = self.listening.visit()
         visit.ask(1, "get_cart")
         visit.say_bytes(b'{"id":2,"call":')
@@ -440,8 +442,7 @@ class ConversationTests(SynchronousTestCase):
         self.assertEqual(visit.codes(), [(3, "ok")])
 
     def test_isolated_processes(self) -> None:
-        """Another process is cut off in the end where a line was lost: it awaits no
-        answer for ever, nor a leader what became of a part of a snapshot."""
+        """A trusted connection that dropped a line is aborted when isolation ends."""
         asking, awaiting, idle, peer, calm = (self.listening.visit() for _ in range(5))
         for visit in (asking, awaiting, idle):
             visit.meet(identity("lb0", purpose="client", group=""))
@@ -461,7 +462,7 @@ class ConversationTests(SynchronousTestCase):
         self.assertEqual(ending, [True, True, False, True, False])
 
     def test_watch_while_isolated(self) -> None:
-        """A watcher is sent nothing that would be lost, and the rest afterwards."""
+        """A watch's sink is not writable during isolation, and is woken afterwards."""
         sinks: list[Sink] = []
         woken: list[bool] = []
 
@@ -486,7 +487,7 @@ class ConversationTests(SynchronousTestCase):
         self.assertEqual(woken, [True])
 
     def test_lost_hello(self) -> None:
-        """Whoever said hello in vain, or heard nothing back, is to dial again."""
+        """A connection whose handshake was affected is aborted when isolation ends."""
         begun = self.listening.visit()
         begun.begin_hello(identity())
         self.gate.inject("isolate")
@@ -502,7 +503,7 @@ class ConversationTests(SynchronousTestCase):
         )
 
     def test_supervisors_pass(self) -> None:
-        """A supervisor is heard and answered whatever the gate, old or new."""
+        """Old and new supervisor connections are served during any fault."""
         self.host.answers["supervise"] = lambda _: {"replica": "s1r0"}
         self.host.unwelcome = lambda theirs: None  # type: ignore[method-assign] # they are no members
         old = self.supervisor()
@@ -513,7 +514,7 @@ class ConversationTests(SynchronousTestCase):
                 self.assertEqual(visit.codes(), [(fault, "ok")])
 
     def test_supervisors_only_supervise(self) -> None:
-        """Nothing else is done for a supervisor's connection."""
+        """A supervisor's connection may make no other call."""
         self.host.unwelcome = lambda theirs: None  # type: ignore[method-assign] # they are no members
         visit = self.supervisor()
         visit.ask(1, "whoami")

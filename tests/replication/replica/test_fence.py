@@ -1,4 +1,4 @@
-"""Which hellos are from before a restore or recovery."""
+"""Recognising a replica whose data predates a restore or recovery."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ class SupersedingTests(SynchronousTestCase):
         self.assertFalse(RESTORED.supersedes(replace(OLD, group="s2")))
 
     def test_empty_replica(self) -> None:
-        """It has nothing to set aside, so it is checked like any new member."""
+        """An empty replica has no file to quarantine, so it is not superseded."""
         self.assertFalse(RESTORED.supersedes(replace(OLD, founders={})))
 
     def test_brief_hello(self) -> None:
-        """Only an outdated replica is told the epoch before its proof."""
+        """The brief hello includes the epoch only for an outdated replica."""
         self.assertEqual(RESTORED.brief_for(OLD).epoch, 5)
         client = Identity("demo", "console", "client")
         self.assertEqual(RESTORED.brief_for(client).epoch, 0)

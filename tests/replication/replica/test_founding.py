@@ -1,4 +1,4 @@
-"""A group is founded once, whatever is lost or late while its members meet."""
+"""A randomised model: a group bootstraps once, despite lost files and delays."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from cartnet.replication.rpc.handshake import Identity
 STORIES: Final = 3_000
 STEPS: Final = 80
 ROUNDS: Final = 12
-"""Rounds of undisturbed meetings after which every group must have formed."""
+"""The number of fault-free handshake rounds after which a group must have formed."""
 
 
 @dataclass(eq=False)
 class Disk:
-    """A file, as much of it as matters here."""
+    """The part of a database file that bootstrap uses."""
 
     file: str
     starts: int = 0
@@ -28,7 +28,7 @@ class Disk:
 
 
 class Process:
-    """A replica between its start and its end: all that it says and believes."""
+    """One incarnation of a replica."""
 
     def __init__(self, name: str, members: tuple[str, ...], disk: Disk) -> None:
         disk.starts += 1
@@ -55,7 +55,7 @@ class Process:
         self.writing = self.formation.found() or self.writing
 
     def write(self) -> None:
-        """What was to be kept reaches the disk."""
+        """Complete the pending write of the founders, if any."""
         if self.writing is not None:
             self.disk.founders = self.writing
             self.formation.kept(self.writing)
@@ -63,7 +63,7 @@ class Process:
 
 
 class Call:
-    """A handshake, a line at a time: each may take as long as it likes."""
+    """A handshake that advances one line at a time, with arbitrary delays."""
 
     def __init__(self, dialer: Process, listener: Process) -> None:
         self.dialer = dialer
@@ -74,11 +74,11 @@ class Call:
 
     @property
     def receiver(self) -> Process:
-        """Who gets the next line."""
+        """The process that receives the next line."""
         return self.dialer if self._lines % 2 else self.listener
 
     def advance(self) -> bool:
-        """Let the next line arrive; say whether there will be another."""
+        """Deliver the next line, and return whether more will follow."""
         self._lines += 1
         if self._lines == 1:
             self._answer = self.listener.identity()
@@ -91,7 +91,7 @@ class Call:
 
 
 class Story:
-    """A group from its first moment on, with files lost and processes restarted."""
+    """A random history of a new group, with lost files and restarted processes."""
 
     def __init__(self, random: Random) -> None:
         self._random = random
@@ -102,7 +102,7 @@ class Story:
         self._disks = {name: self._new_disk(name) for name in self._members}
         self._running = {name: self._started(name) for name in self._members}
         self._calls: dict[tuple[str, str], Call] = {}
-        # A dialer's last line may arrive long after its end, whoever dials by then.
+        # A dialer's last line may arrive long after that dialer has ended.
         self._orphans: list[Call] = []
 
     def _new_disk(self, name: str) -> Disk:
@@ -126,10 +126,7 @@ class Story:
             self._talk(dialer, listener)
 
     def _talk(self, dialer: str, listener: str) -> None:
-        """A member dials another one, or the next line of its call arrives.
-
-        It calls again only when a call has ended.
-        """
+        """Start a handshake between two members, or advance the one in progress."""
         call = self._calls.get((dialer, listener))
         if call is None:
             call = Call(self._running[dialer], self._running[listener])
@@ -144,7 +141,7 @@ class Story:
             call.advance()
 
     def _end(self, name: str, *, lose: bool) -> None:
-        """A process ends; what it has sent still arrives, or does not."""
+        """Restart a process. The lines that it has sent may or may not still arrive."""
         for (dialer, listener), call in list(self._calls.items()):
             heard = call.receiver.name != name and self._random.random() < 0.5
             if dialer == name or (listener == name and not heard):
@@ -156,7 +153,7 @@ class Story:
         self._running[name] = self._started(name)
 
     def founded(self) -> list[dict[str, str]]:
-        """Each founding that some disk of the group knows of."""
+        """Return the distinct sets of founders that are on the members' disks."""
         found: list[dict[str, str]] = []
         for disk in self._disks.values():
             if disk.founders and disk.founders not in found:
@@ -164,7 +161,7 @@ class Story:
         return found
 
     def calm(self) -> None:
-        """All meet all, again and again, and nothing goes wrong."""
+        """Run fault-free handshakes between all members for ``ROUNDS`` rounds."""
         self._calls.clear()
         self._orphans.clear()
         for _ in range(ROUNDS):
@@ -183,8 +180,7 @@ class Story:
 
 class FoundingTests(SynchronousTestCase):
     def test_once(self) -> None:
-        """Never do two disks of a group know of different founders; and once there is
-        nothing in the way, all know of the same."""
+        """No two disks ever have different founders, and without faults all agree."""
         for seed in range(STORIES):
             story = Story(Random(seed))
             for step in range(STEPS):

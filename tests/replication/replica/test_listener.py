@@ -55,10 +55,9 @@ class ListenerTestCase(SynchronousTestCase):
 
 
 class RequestTests(ListenerTestCase):
-    """Requests and their answers."""
+    """Requests and their replies."""
 
     def test_listener_never_speaks_first(self) -> None:
-        """A connection that says nothing hears nothing."""
         visit = self.listening.visit()
         self.listening.pass_time(60)
 
@@ -66,7 +65,7 @@ class RequestTests(ListenerTestCase):
         self.assertFalse(visit.is_ending)
 
     def test_answers_in_any_order(self) -> None:
-        """Several lines at once are asked at once, and answered as they are done."""
+        """Pipelined requests run concurrently, and each is answered when it is done."""
         self.host.answers["whoami"] = lambda _: {"user": "ann"}
         visit = self.listening.visit()
 
@@ -83,7 +82,7 @@ class RequestTests(ListenerTestCase):
         self.assertEqual(visit.heard(), [{"id": 1, "ok": {"version": 1}}])
 
     def test_bad_lines_do_no_harm(self) -> None:
-        """Each bad line gets one error line, and the connection lives."""
+        """Each bad line gets one error reply, and the connection stays open."""
         visit = self.listening.visit()
         for line in lines_like(SAMPLES, count=10_000):
             visit.say(line)
@@ -95,7 +94,7 @@ class RequestTests(ListenerTestCase):
         self.assertFalse(visit.is_ending)
 
     def test_errors(self) -> None:
-        """A refusal is told; what broke is logged, and nothing of it is told."""
+        """An API error is passed on. An unexpected exception is logged and hidden."""
         self.host.answers["whoami"] = refuse("unauthenticated")
         self.host.answers["logout"] = lambda _: {"not": object()}
         visit = self.listening.visit()
@@ -111,7 +110,7 @@ class RequestTests(ListenerTestCase):
         self.assertIn("log_failure", self.listening.events[-1])
 
     def test_id_in_flight(self) -> None:
-        """An id that waits for its answer, a live watch's too, is taken."""
+        """The id of a pending request or an active watch cannot be reused."""
         visit = self.listening.visit()
         visit.ask(1, "get_cart")
         visit.ask(1, "ping")
@@ -128,7 +127,7 @@ class RequestTests(ListenerTestCase):
         self.assertEqual(visit.codes(), [(1, "ok"), (1, "ok")])
 
     def test_every_request_is_answered_in_time(self) -> None:
-        """Who is not answered in time hears ``timeout``, and no late answer."""
+        """An overdue request gets ``timeout``, and its late result is dropped."""
         visit = self.listening.visit()
         visit.ask(1, "get_cart")
         self.listening.pass_time(REQUEST_TIMEOUT)
@@ -142,7 +141,7 @@ class RequestTests(ListenerTestCase):
         self.assertEqual(self.listening.listener.in_flight, 0)
 
     def test_session_is_remembered(self) -> None:
-        """A connection's last login counts where no session is given."""
+        """A request without a session uses the connection's last login."""
         sessions = iter(["s1.a", "s1.b"])
         self.host.answers["login"] = lambda _: {"session": next(sessions), "user": "a"}
         self.host.answers["logout"] = lambda _: {}
@@ -161,7 +160,7 @@ class RequestTests(ListenerTestCase):
         self.assertEqual(given, [None, "s1.b", "s1.a", "s1.b", None])
 
     def test_failed_login_is_not_remembered(self) -> None:
-        """A refused login leaves the session as it was."""
+        """A failed login leaves the connection's session unchanged."""
         self.host.answers["login"] = refuse("unauthenticated")
         visit = self.listening.visit()
         visit.ask(1, "login", {"username": "ann", "password": "hunter22"})
@@ -171,10 +170,10 @@ class RequestTests(ListenerTestCase):
 
 
 class WatchTests(ListenerTestCase):
-    """Watches."""
+    """Starting and ending watches."""
 
     def test_watch_and_cancel(self) -> None:
-        """A watch is answered, then its events follow until it is cancelled."""
+        """A watch is acknowledged, and its events follow until it is cancelled."""
         visit = self.listening.visit()
         visit.ask(2, "watch_inventory")
         subscription = self.source.subscriptions[0]
@@ -200,7 +199,7 @@ class WatchTests(ListenerTestCase):
         )
 
     def test_watch_that_has_not_begun_is_cancelled(self) -> None:
-        """Nothing follows on the watch's id, whenever its source is found."""
+        """A watch that is cancelled before it starts gets no reply and no events."""
         del self.host.answers["watch_inventory"]
         visit = self.listening.visit()
         visit.ask(2, "watch_inventory")
@@ -211,7 +210,7 @@ class WatchTests(ListenerTestCase):
         self.assertEqual(self.source.subscriptions, [])
 
     def test_too_many_watches(self) -> None:
-        """One more watch than a connection may have is ``overloaded``."""
+        """A watch over the connection's limit gets ``overloaded``."""
         visit = self.listening.visit()
         for request_id in range(WATCHES_PER_CONNECTION_MAX + 1):
             visit.ask(request_id, "watch_inventory")
@@ -219,7 +218,7 @@ class WatchTests(ListenerTestCase):
         self.assertEqual(visit.codes()[-1], (WATCHES_PER_CONNECTION_MAX, "overloaded"))
 
     def test_too_many_watches_of_a_process(self) -> None:
-        """A process of the cluster may have more, since it watches for many users."""
+        """A trusted process has a higher limit, because it watches for many users."""
         visit = self.listening.visit().meet(identity("c0", purpose="client"))
         for request_id in range(WATCHES_PER_TRUSTED_CONNECTION_MAX + 1):
             visit.ask(request_id, "watch_inventory")
@@ -229,7 +228,7 @@ class WatchTests(ListenerTestCase):
         )
 
     def test_watch_that_its_source_ends(self) -> None:
-        """A source may end a watch, and says why: then its id is free again."""
+        """A feed can end a watch with an error, which frees the watch's id."""
         visit = self.listening.visit()
         visit.ask(2, "watch_inventory")
         sink = self.source.subscriptions[0].sink
@@ -244,7 +243,7 @@ class WatchTests(ListenerTestCase):
         self.assertEqual(self.source.subscriptions, [])
 
     def test_slow_watcher_is_woken(self) -> None:
-        """While a watcher does not read, its sink is not writable; then it is woken."""
+        """A sink is not writable while its client does not read, and is woken later."""
         visit = self.listening.visit()
         visit.ask(2, "watch_inventory")
         sink = self.source.subscriptions[0].sink
@@ -266,7 +265,7 @@ class WatchTests(ListenerTestCase):
         self.assertEqual(self.source.subscriptions, [])
 
     def test_watch_that_breaks(self) -> None:
-        """Where nothing can be watched after all, the connection's end says so."""
+        """If subscribing raises, the connection is aborted."""
 
         def broken(sink: Sink) -> Any:
             raise RuntimeError("no")
@@ -279,10 +278,10 @@ class WatchTests(ListenerTestCase):
 
 
 class PaceTests(ListenerTestCase):
-    """Who does not read, or asks too much."""
+    """Backpressure, and the limits on requests and connections."""
 
     def test_too_much_in_flight(self) -> None:
-        """More requests than a connection may have in hand are ``overloaded``."""
+        """Requests over the connection's limit get ``overloaded``."""
         visit = self.listening.visit()
         lines = [
             b'{"id":%d,"call":"get_cart"}' % at
@@ -299,7 +298,7 @@ class PaceTests(ListenerTestCase):
         self.assertEqual(visit.codes(), [(0, "ok")])
 
     def test_too_much_in_the_replica(self) -> None:
-        """All connections share a bound, and leaving does not lift it."""
+        """The replica's limit also counts the requests of closed connections."""
         left = REQUESTS_PER_REPLICA_MAX
         while left:
             visit = self.listening.visit("127.0.0.1")
@@ -317,7 +316,7 @@ class PaceTests(ListenerTestCase):
         self.assertEqual(visit.codes(), [])
 
     def test_requests_wait_for_a_client_that_does_not_read(self) -> None:
-        """While answers are unread no request is taken; then all are, in order."""
+        """Requests wait while replies are unread, then run in order."""
         visit = self.listening.visit()
         assert visit.protocol is not None
         visit.protocol.pauseProducing()
@@ -331,7 +330,7 @@ class PaceTests(ListenerTestCase):
         self.assertEqual(visit.transport.producerState, "producing")
 
     def test_client_that_never_reads_is_dropped(self) -> None:
-        """Answers pile up to a bound."""
+        """A client is disconnected once too many replies are unread."""
         self.host.answers["whoami"] = lambda _: {"user": "x" * 500_000}
         visit = self.listening.visit()
         assert visit.protocol is not None
@@ -346,8 +345,7 @@ class PaceTests(ListenerTestCase):
         self.assertEqual(self.listening.listener.in_flight, 0)
 
     def test_large_answers_to_one_who_reads(self) -> None:
-        """However many requests for large answers come at once, so many are in hand as
-        may be left unread; nobody is cut off for asking, and all are answered."""
+        """Requests for large replies are throttled, and all of them are answered."""
         visit = self.listening.visit()
         assert visit.protocol is not None
         answer = {"revision": 1, "items": "x" * 300_000}
@@ -356,7 +354,7 @@ class PaceTests(ListenerTestCase):
         heard: list[Any] = []
 
         while self.host.waiting:
-            # It reads what was written, and that takes its while each time.
+            # The client reads each batch of replies after a delay.
             visit.protocol.pauseProducing()
             waiting, self.host.waiting = self.host.waiting, []
             for each in waiting:
@@ -373,7 +371,7 @@ class PaceTests(ListenerTestCase):
         self.assertEqual(visit.transport.producerState, "producing")
 
     def test_large_answers_that_wait_no_longer(self) -> None:
-        """A request that waited is taken when an answer leaves, to one who reads."""
+        """A throttled request starts when an earlier reply has been sent."""
         visit = self.listening.visit()
         visit.say(*[b'{"id":%d,"call":"get_inventory"}' % at for at in range(9)])
         first = len(self.host.waiting)
@@ -389,8 +387,10 @@ class PaceTests(ListenerTestCase):
         self.assertEqual(visit.transport.producerState, "producing")
 
     def test_too_many_connections(self) -> None:
-        """Connections are bounded, an address's too; loopback's are not. Where all are
-        taken the oldest stranger makes room, or members could be kept out."""
+        """Connections are limited in total and per address, except for loopback.
+
+        At the total limit, the oldest untrusted connection is evicted.
+        """
         visits = [self.listening.visit() for _ in range(CONNECTIONS_PER_ADDRESS_MAX)]
         self.assertIsNone(self.listening.visit().protocol)
         self.assertIsNone(self.listening.visit().protocol)
@@ -405,14 +405,13 @@ class PaceTests(ListenerTestCase):
         self.assertFalse(visits[1].is_ending)
         self.assertIsNotNone(self.listening.visit("127.0.0.1").protocol)
         self.assertTrue(visits[1].is_ending)
-        # Many are taken in one turn of the loop, before an end is heard of.
+        # Many can be accepted in one reactor turn, before any close is reported.
         self.assertFalse(visits[2].is_ending)
         self.assertIsNotNone(self.listening.visit("127.0.0.1").protocol)
         self.assertTrue(visits[2].is_ending)
 
     def test_few_descriptors(self) -> None:
-        """Where descriptors are short the oldest stranger makes room, but of members
-        none, and a port with few strangers takes more of them."""
+        """When descriptors are short, only untrusted connections are evicted."""
         member, *visits = [self.listening.visit() for _ in range(20)]
         member.meet(identity())
         self.listening.crowded = True
@@ -428,10 +427,10 @@ class PaceTests(ListenerTestCase):
 
 
 class TimeTests(ListenerTestCase):
-    """What lasts too long."""
+    """Timeouts."""
 
     def test_silent_client(self) -> None:
-        """A client that says nothing for ten minutes is closed; one who watches not."""
+        """An idle client is disconnected after ten minutes, unless it has a watch."""
         silent, watcher = self.listening.visit(), self.listening.visit()
         silent.say(PING)
         watcher.ask(1, "watch_inventory")
@@ -444,7 +443,7 @@ class TimeTests(ListenerTestCase):
         self.assertFalse(watcher.is_ending)
 
     def test_watcher_that_reads_nothing_either(self) -> None:
-        """Who neither says nor reads anything is closed as well."""
+        """A subscriber that neither sends nor reads is disconnected too."""
         watcher = self.listening.visit()
         watcher.ask(1, "watch_inventory")
         assert watcher.protocol is not None
@@ -454,7 +453,7 @@ class TimeTests(ListenerTestCase):
         self.assertTrue(watcher.is_ending)
 
     def test_unfinished_line(self) -> None:
-        """A line that drips is closed ten seconds after it began."""
+        """A line that trickles in is rejected ten seconds after it began."""
         visit = self.listening.visit()
         visit.say_bytes(PING + b"\n{")
         for _ in range(round(UNFINISHED_LINE_SECONDS_MAX)):
@@ -467,7 +466,7 @@ class TimeTests(ListenerTestCase):
         self.assertEqual(visit.codes(), [(1, "ok"), (None, "bad_request")])
 
     def test_line_that_nobody_reads(self) -> None:
-        """A line's time does not run while we do not read, and runs on after."""
+        """The timeout for an incomplete line is suspended while reading is paused."""
         visit = self.listening.visit()
         assert visit.protocol is not None
         visit.protocol.pauseProducing()
@@ -492,7 +491,7 @@ class TimeTests(ListenerTestCase):
         self.assertFalse(visit.is_ending)
 
     def test_broken_handshake(self) -> None:
-        """What is no hello or no proof ends the handshake."""
+        """A malformed hello or proof closes the connection."""
         visit = self.listening.visit()
         visit.say(b'{"hello":1}')
         self.assertTrue(visit.is_ending)
@@ -507,7 +506,7 @@ class TimeTests(ListenerTestCase):
         self.assertTrue(visit.is_ending)
 
     def test_hello_without_a_proof(self) -> None:
-        """Who says hello and then nothing is closed in five seconds."""
+        """A connection that sends a hello but no proof is closed after five seconds."""
         visit = self.listening.visit()
         visit.begin_hello(identity())
         self.listening.pass_time(HELLO_SECONDS_MAX - 0.5)
@@ -519,10 +518,10 @@ class TimeTests(ListenerTestCase):
 
 
 class StrangerTests(ListenerTestCase):
-    """Those who speak something else."""
+    """Untrusted connections that send other protocols or too much data."""
 
     def test_http(self) -> None:
-        """An HTTP request closes the connection before its body is looked at."""
+        """An HTTP request closes the connection before its body is parsed."""
         for first in [
             b"POST /api HTTP/1.1\r",
             b"GET / HTTP/1.0",
@@ -545,7 +544,7 @@ class StrangerTests(ListenerTestCase):
         self.assertTrue(visit.transport.disconnecting)
 
     def test_line_too_long(self) -> None:
-        """A line over the limit is told once, after the lines before it."""
+        """An overlong line gets one error, after the replies to earlier lines."""
         visit = self.listening.visit()
         visit.say_bytes(PING + b"\n" + b"x" * (STRANGER_LINE_BYTES_MAX + 2))
         visit.say_bytes(b"x\n" + PING + b"\n")
@@ -554,7 +553,7 @@ class StrangerTests(ListenerTestCase):
         self.assertTrue(visit.transport.disconnecting)
 
     def test_lines_of_who_is_known(self) -> None:
-        """After a login or a proof a line may be longer."""
+        """The line limit is higher after a login or a handshake."""
         self.host.answers["login"] = lambda _: {"session": "s1.a", "user": "ann"}
         user = self.listening.visit()
         user.ask(1, "login", {"username": "ann", "password": "hunter22"})
@@ -568,8 +567,10 @@ class StrangerTests(ListenerTestCase):
             self.assertTrue(visit.is_ending)
 
     def test_unfinished_lines_of_one_address(self) -> None:
-        """Together they have a bound: whoever has the longest goes, not a member that
-        shares the address; finished lines count no more, nor do proven processes."""
+        """Incomplete lines are limited per address, and the longest one is rejected.
+
+        Complete lines and trusted connections do not count.
+        """
         begun = b"x" * STRANGER_LINE_BYTES_MAX
         many = UNFINISHED_BYTES_PER_ADDRESS_MAX // len(begun)
         process = self.listening.visit().meet(identity("lb0", purpose="client"))
@@ -592,7 +593,7 @@ class StrangerTests(ListenerTestCase):
         self.assertFalse(member.is_ending)
 
     def test_refusals_are_logged_once_and_escaped(self) -> None:
-        """A stranger's words are escaped, and said again only when they change."""
+        """Untrusted text is escaped in the log, and repeats are not logged."""
         for _ in range(3):
             self.listening.visit().say_bytes(b"\x16\x03")
         theirs = identity(cluster="a\nb\x1b[31m")
@@ -605,8 +606,7 @@ class StrangerTests(ListenerTestCase):
         self.assertTrue(all(w.isprintable() and w.isascii() for w in warnings))
 
     def test_refusals_are_few(self) -> None:
-        """Other names and faults each time do not fill the log; what was left out is
-        told once there is room for it."""
+        """Rejections are logged at a limited rate, even if each is different."""
         for number in range(10 * STRANGERS_LINES_PER_MINUTE_MAX):
             self.listening.visit().begin_hello(identity(cluster=f"shop{number}"))
         self.host.says_no = "s1r1 is an old copy"
@@ -621,10 +621,10 @@ class StrangerTests(ListenerTestCase):
 
 
 class ProvenTests(ListenerTestCase):
-    """Those who prove that they know the secret."""
+    """Connections that authenticate with the cluster's secret."""
 
     def test_peer_messages(self) -> None:
-        """What a proven member says reaches the host with its name."""
+        """An authenticated member's messages reach the responder with its name."""
         visit = self.listening.visit().meet(identity())
         messages = [Heartbeat(1, 2, 3), HeartbeatReply(1, 3)]
         visit.say(*map(encode_message, messages))
@@ -634,7 +634,7 @@ class ProvenTests(ListenerTestCase):
         self.assertEqual(visit.heard(), [])
 
     def test_peer_that_speaks_nonsense(self) -> None:
-        """What is no message closes the connection."""
+        """An invalid Raft message closes the connection."""
         visit = self.listening.visit().meet(identity())
         visit.say(PING, encode_message(Heartbeat(1, 2, 3)))
 
@@ -642,7 +642,7 @@ class ProvenTests(ListenerTestCase):
         self.assertEqual(self.host.messages, [])
 
     def test_wrong_secret(self) -> None:
-        """Who does not know the secret is not heard."""
+        """A peer with the wrong secret is rejected, and its messages are dropped."""
         visit = self.listening.visit()
         visit.shake(identity(), (b"other",))
         visit.say(encode_message(Heartbeat(1, 2, 3)))
@@ -652,7 +652,7 @@ class ProvenTests(ListenerTestCase):
         self.assertEqual((self.host.met, self.host.messages), ([], []))
 
     def test_unwelcome_member(self) -> None:
-        """The host's reason is told to the other side, and logged."""
+        """The responder's reason for a rejection is sent to the peer and logged."""
         self.host.says_no = "s1r1 is an old copy"
         visit = self.listening.visit()
         visit.begin_hello(identity())
@@ -661,7 +661,7 @@ class ProvenTests(ListenerTestCase):
         self.assertIn(self.host.says_no, self.listening.warnings()[0])
 
     def test_not_ready_yet(self) -> None:
-        """A member that comes too early is told so, which is not worth a warning."""
+        """A peer that connects too early gets ``unavailable``, and no warning."""
         self.host.is_ready = False
         visit = self.listening.visit()
         visit.begin_hello(identity())
@@ -673,7 +673,7 @@ class ProvenTests(ListenerTestCase):
         self.listening.visit().meet(identity())
 
     def test_messages_need_a_proof(self) -> None:
-        """A message without a handshake is a bad request of a client."""
+        """A Raft message without a handshake is treated as a client's bad request."""
         visit = self.listening.visit()
         visit.say(encode_message(Heartbeat(1, 2, 3)))
 
@@ -681,7 +681,7 @@ class ProvenTests(ListenerTestCase):
         self.assertEqual(self.host.messages, [])
 
     def test_later_connection_replaces_the_former(self) -> None:
-        """A member that dials again ends what is left of its last connection."""
+        """A member's new connection aborts its previous one."""
         former = self.listening.visit().meet(identity())
         later = self.listening.visit().meet(identity())
 
@@ -693,7 +693,7 @@ class ProvenTests(ListenerTestCase):
         self.assertEqual(len(self.host.messages), 1)
 
     def test_trusted_requests(self) -> None:
-        """A proven client's requests are trusted, a stranger's never are."""
+        """Only the requests of authenticated clients are trusted."""
         client = identity("lb0", group="lb", purpose="client")
         visit = self.listening.visit().meet(client)
         visit.ask(1, "locate", {"username": "ann"})
@@ -702,7 +702,7 @@ class ProvenTests(ListenerTestCase):
         self.assertEqual([trusted for _, trusted in self.host.asked], [True, False])
 
     def test_codes_that_an_older_process_does_not_know(self) -> None:
-        """It would take them for failures of which nobody knows what was done."""
+        """New error codes are translated for an older process."""
         self.host.answers["checkout"] = refuse("cart_changed")
         heard = []
         for newest in (versions.FIRST, versions.NEWEST):
@@ -725,7 +725,9 @@ class ProvenTests(ListenerTestCase):
         self.assertIsNone(self.host.asked[-1][0].session)
 
     def test_proven_connections_may_be_silent(self) -> None:
-        """Followers have nothing to say to each other for hours."""
+        """Trusted connections have no idle timeout: followers rarely talk to each
+        other.
+        """
         peer = self.listening.visit().meet(identity())
         client = self.listening.visit().meet(identity("lb0", purpose="client"))
         self.clock.advance(IDLE_SECONDS_MAX * 10)
@@ -734,10 +736,10 @@ class ProvenTests(ListenerTestCase):
 
 
 class EndTests(ListenerTestCase):
-    """How it all ends."""
+    """Draining and closing."""
 
     def test_drain(self) -> None:
-        """What is in hand is answered, what is new is refused."""
+        """A drain answers the requests in flight, and rejects new ones."""
         visit = self.listening.visit()
         visit.ask(1, "get_cart")
         drained = self.listening.listener.drain()
@@ -751,7 +753,7 @@ class EndTests(ListenerTestCase):
         self.assertEqual(visit.codes(), [(1, "ok")])
 
     def test_close(self) -> None:
-        """Every connection is closed, and cut off if it does not take that."""
+        """Every connection is closed, and aborted if the close takes too long."""
         prompt, slow = self.listening.visit(), self.listening.visit()
         closed = self.listening.listener.close()
         self.assertTrue(prompt.transport.disconnecting)
@@ -765,7 +767,7 @@ class EndTests(ListenerTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_abort(self) -> None:
-        """A crash says nothing more, and hears nothing more."""
+        """After an abort, nothing more is sent or processed."""
         visit, peer = self.listening.visit(), self.listening.visit().meet(identity())
         visit.ask(1, "get_cart")
         self.listening.listener.abort()
@@ -780,7 +782,7 @@ class EndTests(ListenerTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_half_closed(self) -> None:
-        """Who has said its last still gets its answers, then the end."""
+        """A half-closed client gets its replies before the connection is closed."""
         visit = self.listening.visit()
         visit.ask(1, "get_cart")
         visit.ask(2, "watch_inventory")
@@ -810,8 +812,9 @@ class EndTests(ListenerTestCase):
         self.assertTrue(idle.transport.disconnecting)
 
     def test_last_line_without_its_end(self) -> None:
-        """The last line of one who has said its last needs no line feed; what a proven
-        process was cut off in is no line."""
+        """A client's last line needs no line feed, but a peer's partial line is
+        dropped.
+        """
         visit = self.listening.visit()
         visit.say_bytes(PING + b"\n" + b'{"id":2,"call":"get_cart"}')
         IHalfCloseableProtocol(visit.protocol).readConnectionLost()

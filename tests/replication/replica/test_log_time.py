@@ -1,4 +1,4 @@
-"""The time that commands are stamped with, whatever single clocks say."""
+"""A single wrong clock does not affect the timestamps of commands."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ DAY = 86_400
 
 
 class Machine:
-    """A replica's clocks: one that may be wrong, one that counts from its start."""
+    """A replica with a monotonic clock, and a wall clock that may be wrong."""
 
     def __init__(self, members: int, wrong_by: float = 0) -> None:
         self.wrong_by = wrong_by
@@ -35,8 +35,7 @@ class Machine:
 
 class LogTimeTests(SynchronousTestCase):
     def test_one_wrong_clock(self) -> None:
-        """A leader whose clock is a day ahead stamps with the others' time, from the
-        moment that it has heard a majority."""
+        """A leader with a wrong clock uses the median once it knows a majority's."""
         for members, others in ((3, (0.2, -0.3)), (3, (0.2,)), (5, (0.1, 0.2))):
             leader = Machine(members, wrong_by=DAY)
             for number, wrong_by in enumerate(others):
@@ -49,7 +48,7 @@ class LogTimeTests(SynchronousTestCase):
             self.assertIn("is 86400 s ahead of the group's clocks", said)
 
     def test_another_wrong_clock(self) -> None:
-        """It moves nobody's time either, back or forth."""
+        """One follower's wrong clock, fast or slow, does not move the group's time."""
         leader = Machine(3)
         leader.hears("c", 0.4)
         for wrong_by in (-DAY, DAY):
@@ -58,7 +57,7 @@ class LogTimeTests(SynchronousTestCase):
         self.assertEqual(leader.said(), [])
 
     def test_follower(self) -> None:
-        """A follower goes by its leader, and says itself what its own clock says."""
+        """A follower adopts its leader's time, but reports its own wall clock."""
         follower = Machine(3, wrong_by=DAY)
         follower.time.told(1000 * NOW)
         follower.clock.advance(7)
@@ -67,7 +66,7 @@ class LogTimeTests(SynchronousTestCase):
         self.assertEqual(follower.time.wall_ms, 1000 * (NOW + 7 + DAY))
 
     def test_jumping_follower(self) -> None:
-        """A clock that jumps so far that keys would be forgotten is not passed on."""
+        """A forward jump that would expire idempotency keys is not reported."""
         follower = Machine(3)
         year = 365 * DAY
         for wrong_by, passed_on in ((60, 60), (year, 60), (-year, -year), (7, 7)):
@@ -75,7 +74,7 @@ class LogTimeTests(SynchronousTestCase):
             self.assertEqual(follower.time.wall_ms, 1000 * (NOW + passed_on))
 
     def test_alone(self) -> None:
-        """Without others a clock may be corrected, but not jump."""
+        """A single replica accepts small clock corrections, but not a large jump."""
         alone = Machine(1)
         for corrections in range(1, 4):
             alone.wrong_by = 0.9 * JUMP_SECONDS_MAX * corrections

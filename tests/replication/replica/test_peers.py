@@ -44,7 +44,7 @@ A_WHILE = 0.1
 
 
 class Member:
-    """A member's listener, and whatever it was told."""
+    """A fake peer with a real listener, which records what it receives."""
 
     secrets = SECRETS
 
@@ -77,7 +77,7 @@ class Member:
         self.port = port
 
     def kill(self) -> None:
-        """Go without a farewell, the port too."""
+        """Simulate a crash: close the port and abort all connections."""
         assert self.port is not None
         self.port.stopListening()
         self.listener.abort()
@@ -102,7 +102,7 @@ class Member:
 
 
 class Mute(Protocol):
-    """Takes connections and says nothing."""
+    """Accepts connections, but never reads or writes."""
 
     @override
     def connectionMade(self) -> None:
@@ -110,7 +110,7 @@ class Mute(Protocol):
 
 
 class Dialling:
-    """The peers of ``s1r0``, and what they tell."""
+    """The outbound connections of ``s1r0``, and a record of their events."""
 
     secrets = SECRETS
 
@@ -157,13 +157,13 @@ class PeersTestCase(SynchronousTestCase):
         self.world.clock.run_for(seconds)
 
     def told(self) -> list[tuple[str, str]]:
-        """What was told since this was asked last."""
+        """Return and clear the recorded peer events."""
         told = self.dialling.told[:]
         self.dialling.told.clear()
         return told
 
     def connect(self) -> None:
-        """Connect to ``s1r1``, as the leader."""
+        """Connect to ``s1r1``, which claims to lead."""
         self.members["s1r1"].fields["leads"] = True
         self.members["s1r1"].start()
         self.peers.start()
@@ -172,10 +172,10 @@ class PeersTestCase(SynchronousTestCase):
 
 
 class ConnectionTests(PeersTestCase):
-    """Connections come, and come again."""
+    """Connecting and reconnecting."""
 
     def test_everybody_meets(self) -> None:
-        """Each other member is dialled, and both sides learn who the other is."""
+        """Each peer is dialled, and both sides learn the other's identity."""
         for member in self.members.values():
             member.start()
         self.peers.start()
@@ -189,7 +189,7 @@ class ConnectionTests(PeersTestCase):
         )
 
     def test_member_that_comes_late(self) -> None:
-        """A member that is not there yet is found within the longest pause."""
+        """A peer that starts late is reached within the longest backoff delay."""
         self.peers.start()
         self.run_for(10)
         self.assertEqual(self.told(), [])
@@ -199,7 +199,7 @@ class ConnectionTests(PeersTestCase):
         self.assertEqual(self.told(), [("up", "s1r1")])
 
     def test_pauses_grow(self) -> None:
-        """A member that stays away is not dialled often."""
+        """A peer that stays down is dialled with backoff."""
         dials = 0
         seams = self.world.host("s1r0").seams
         client: Callable[[str], Any] = seams.network.client
@@ -213,12 +213,12 @@ class ConnectionTests(PeersTestCase):
         self.peers.start()
         self.run_for(10)
 
-        # Two members, and pauses of half to the whole of the longest.
+        # Two peers, each with delays between half the maximum and the maximum.
         self.assertLess(dials, 2 * (10 / (RECONNECT_SECONDS_MAX / 2) + 8))
         self.assertGreater(dials, 2 * 10 / RECONNECT_SECONDS_MAX)
 
     def test_member_that_calls(self) -> None:
-        """A member that dials us is dialled at once."""
+        """A peer that connects to us is dialled at once."""
         self.peers.start()
         self.run_for(10)
         self.members["s1r1"].start()
@@ -240,11 +240,11 @@ class ConnectionTests(PeersTestCase):
         self.assertEqual(self.members["s1r1"].messages, messages)
 
     def test_member_that_hangs(self) -> None:
-        """What a member does not read is bounded; then messages are dropped."""
+        """Messages are dropped once a peer has too much unread data."""
         self.connect()
         command = b'"' + b"x" * 100_000 + b'"'
         append = AppendEntries(1, 0, 0, 0, (Entry(1, 1, msgspec.Raw(command)),))
-        # No time passes, and so nothing is read.
+        # No time passes, so nothing is read.
         sent = 0
         while self.peers.send("s1r1", append):
             sent += len(command)
@@ -259,7 +259,7 @@ class ConnectionTests(PeersTestCase):
         self.assertEqual(self.members["s1r1"].listener.connections, 0)
 
     def test_close(self) -> None:
-        """What was sent before the end arrives; after it nothing is told or dialled."""
+        """A close delivers what was sent, and is followed by no events or dials."""
         self.connect()
         self.peers.send("s1r1", Heartbeat(1, 0, 0))
         self.peers.close()
@@ -268,7 +268,7 @@ class ConnectionTests(PeersTestCase):
         self.assertEqual(len(self.members["s1r1"].messages), 1)
 
     def test_abort(self) -> None:
-        """A crash ends the attempts under way as well."""
+        """An abort also cancels the connection attempts in progress."""
         self.connect()
         self.members["s1r2"].start()
         self.peers.abort()
@@ -277,10 +277,10 @@ class ConnectionTests(PeersTestCase):
 
 
 class CrashTests(PeersTestCase):
-    """What a lost connection says of the member."""
+    """Telling a crash from other reasons for a lost connection."""
 
     def test_crash(self) -> None:
-        """A member that is gone, port and all, is absent at once."""
+        """A peer whose port is closed is reported as crashed at once."""
         self.connect()
         self.members["s1r1"].kill()
         self.run_for(RECONNECT_SECONDS_MAX / 10)
@@ -288,8 +288,7 @@ class CrashTests(PeersTestCase):
         self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
 
     def test_port_goes_last(self) -> None:
-        """A dying process's port may still take a connection, which is reset before
-        the dialler hears that it stands."""
+        """A reset during the new connection attempt also counts as a crash."""
         self.connect()
         reset = getConnectError((errno.ECONNRESET, "Connection reset by peer"))
         self.patch(peers, "dial", lambda *_, **__: fail(reset))
@@ -299,7 +298,7 @@ class CrashTests(PeersTestCase):
         self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
 
     def test_restart(self) -> None:
-        """A member that is back at once, but leads no longer, is absent too."""
+        """A peer that is back at once, but no longer leads, is reported as crashed."""
         self.connect()
         self.members["s1r1"].kill()
         self.members["s1r1"].fields["leads"] = False
@@ -311,7 +310,7 @@ class CrashTests(PeersTestCase):
         )
 
     def test_restart_that_is_not_ready(self) -> None:
-        """A member that cannot take part yet does not lead either."""
+        """A peer that is back, but still starting, is reported as crashed."""
         self.connect()
         self.members["s1r1"].kill()
         self.members["s1r1"].is_ready = False
@@ -321,7 +320,7 @@ class CrashTests(PeersTestCase):
         self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
 
     def test_cut_connection(self) -> None:
-        """A leader that is still there is not absent."""
+        """A peer that still leads after a reconnect is not reported as crashed."""
         self.connect()
         for end in self.world.network.ends("s1r1"):
             end.reset()
@@ -330,7 +329,7 @@ class CrashTests(PeersTestCase):
         self.assertEqual(self.told(), [("lost", "s1r1"), ("up", "s1r1")])
 
     def test_hang(self) -> None:
-        """Silence says nothing: neither a hang nor a cut is a crash."""
+        """A peer that hangs is not reported as crashed."""
         self.connect()
         member = self.members["s1r1"]
         member.kill()
@@ -340,7 +339,7 @@ class CrashTests(PeersTestCase):
         self.assertEqual(self.told(), [("lost", "s1r1")])
 
     def test_later_failures_say_nothing(self) -> None:
-        """Only the attempt right after the loss counts, and each loss only once."""
+        """Only the first attempt after a lost connection can report a crash."""
         self.connect()
         self.members["s1r1"].kill()
         self.run_for(10)
@@ -349,10 +348,10 @@ class CrashTests(PeersTestCase):
 
 
 class MismatchTests(PeersTestCase):
-    """Members that do not belong together."""
+    """Peers whose handshake fails."""
 
     def test_reason_is_logged_once(self) -> None:
-        """Each side says in one line what differs, and again only when it changes."""
+        """Each side logs the mismatch once, and again only when it changes."""
         member = self.members["s1r1"].start()
         member.fields["cluster"] = "shop"
         self.peers.start()
@@ -371,7 +370,7 @@ class MismatchTests(PeersTestCase):
         self.assertEqual(len(mine), 2, mine)
 
     def test_it_comes_right(self) -> None:
-        """What was refused is tried again, and taken once it fits."""
+        """A rejected connection is retried, and succeeds once the cause is gone."""
         member = self.members["s1r1"].start()
         member.says_no = "s1r0 is an old copy"
         self.peers.start()
@@ -382,8 +381,7 @@ class MismatchTests(PeersTestCase):
         self.assertEqual(self.told(), [("up", "s1r1")])
 
     def test_not_ready_yet(self) -> None:
-        """A member that is still starting is asked again soon, and said no more of than
-        that."""
+        """A peer that is still starting is retried soon, and logged only once."""
         member = self.members["s1r1"].start()
         member.is_ready = False
         self.peers.start()
@@ -399,7 +397,7 @@ class MismatchTests(PeersTestCase):
         self.assertEqual(len(said), 1, said)
 
     def test_another_member_answers(self) -> None:
-        """Who answers at a member's address must be that member."""
+        """A replica that answers at another member's address is rejected."""
         other = self.members["s1r1"]
         other.name = "s1r2"
         other.start()
@@ -412,7 +410,7 @@ class MismatchTests(PeersTestCase):
         )
 
     def test_other_secret(self) -> None:
-        """A member with another secret is not met, and the secret is not shown."""
+        """A peer with another secret is rejected, and the secret is not logged."""
         member = self.members["s1r1"]
         member.secrets = (b"quite another",)
         member.start()

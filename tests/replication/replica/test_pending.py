@@ -16,7 +16,7 @@ TIMEOUT = 3.0
 
 
 class ProposalsTests(SynchronousTestCase):
-    """What those who propose are told in the end (S10)."""
+    """The results that proposals get (S10)."""
 
     def setUp(self) -> None:
         self.clock: Any = Clock()
@@ -34,7 +34,7 @@ class ProposalsTests(SynchronousTestCase):
         return refused.code
 
     def test_applied(self) -> None:
-        """A command gets its own entry's answer, and no other index's."""
+        """A command gets the result of its own entry, and not that of another index."""
         answered = self.propose(7, term=2)
         self.proposals.applied([Applied(6, 2, "another")])
         self.assertNoResult(answered)
@@ -45,7 +45,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(len(self.proposals), 0)
 
     def test_counted(self) -> None:
-        """Answered commands are counted, and how long each took from its asking."""
+        """Completed commands are counted, with their latency from submission."""
         self.propose(7, term=2)
         self.propose(8, term=2)
         lost = self.propose(9, term=2)
@@ -62,7 +62,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertApproximates(median, 0.02, 0.001)
 
     def test_overwritten(self) -> None:
-        """Only another term's entry at its index proves that it was not done."""
+        """A logged proposal fails only once another entry takes its index."""
         answered = self.propose(7, term=2)
         self.proposals.refuse_waiting(lambda: Refused("not_leader", "elsewhere"))
         self.assertNoResult(answered)
@@ -72,8 +72,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.code(answered), "unavailable")
 
     def test_applied_after_two_offices(self) -> None:
-        """An entry gone from this log, and proposed over, may be applied all the same:
-        another replica kept it, and leads."""
+        """An overwritten proposal still succeeds if another leader commits it."""
         first = self.propose(7, term=2)
         second = self.propose(7, term=4)
 
@@ -84,7 +83,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(len(self.proposals), 0)
 
     def test_overwritten_by_this_replica(self) -> None:
-        """Of two at one index the other is told that it was not done."""
+        """Of two proposals at one index, the one that is not applied fails."""
         first = self.propose(7, term=2)
         second = self.propose(7, term=4)
 
@@ -94,7 +93,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.successResultOf(second), "the second")
 
     def test_passed_by_a_snapshot(self) -> None:
-        """What became of the entries that a snapshot holds is not known here."""
+        """Proposals that a snapshot covers have an unknown outcome."""
         passed = [self.propose(7, term=2), self.propose(7, term=4)]
         after = self.propose(8, term=4)
 
@@ -106,7 +105,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.successResultOf(after), "applied")
 
     def test_late(self) -> None:
-        """What is not applied in time may still be: unknown, and never told again."""
+        """An overdue proposal gets ``timeout``, and its late result is dropped."""
         answered = self.propose(7, term=2)
         self.clock.advance(TIMEOUT)
 
@@ -116,7 +115,7 @@ class ProposalsTests(SynchronousTestCase):
         self.proposals.applied([Applied(7, 2, "too late")])
 
     def test_not_proposed(self) -> None:
-        """What waits when the office is lost is in no log: not done."""
+        """A queued proposal fails with ``not_leader`` when leadership is lost."""
         answered = self.proposals.add(Raw(b"{}"))
 
         self.proposals.refuse_waiting(lambda: Refused("not_leader", "elsewhere"))
@@ -125,7 +124,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.proposals.payloads(), [])
 
     def test_late_before_it_was_proposed(self) -> None:
-        """Whoever has been answered is not proposed any more."""
+        """A proposal that times out in the queue is never proposed."""
         answered = self.proposals.add(Raw(b"{}"))
         self.clock.advance(TIMEOUT)
 
@@ -135,7 +134,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.proposals.payloads(), [])
 
     def test_bounded(self) -> None:
-        """One more than may wait is refused, whether or not the log has the others."""
+        """The limit on pending proposals includes those already in the log."""
         for _ in range(PROPOSALS_WAITING_MAX):
             self.proposals.add(Raw(b"{}"))
         self.proposals.proposed(1, 2)

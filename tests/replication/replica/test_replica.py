@@ -19,13 +19,13 @@ from cartnet.verification.simulator.cluster import SMALL, SimulatedCluster
 from tests.replication.replica.listening import REQUEST_TIMEOUT
 
 A_WHILE: Final = HELLO_AGAIN_SECONDS / 10
-"""Seconds in which everything arrives, and nobody says hello again by himself."""
+"""Long enough for all messages to arrive, but too short for a repeated hello."""
 
 PATIENT = SMALL + "\n[timing]\nrequest_timeout = 20\n"
 
 
 class ReplicaTests(SynchronousTestCase):
-    """A whole replica, among the others of its cluster."""
+    """A complete replica in a simulated cluster."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(1, PATIENT)
@@ -34,7 +34,7 @@ class ReplicaTests(SynchronousTestCase):
         self.client = self.cluster.client()
 
     def test_own_calls_take_no_arguments(self) -> None:
-        """A replica's word of itself is asked for without arguments."""
+        """``status`` and ``heartbeat`` reject any arguments."""
         for call in ("status", "heartbeat"):
             self.cluster.do(self.client.call_member("lb0", call, {}))
             with self.assertRaises(Refused) as raised:
@@ -42,7 +42,7 @@ class ReplicaTests(SynchronousTestCase):
             self.assertEqual(raised.exception.code, "bad_request")
 
     def test_time_after_a_sleep(self) -> None:
-        """A machine that has slept is believed what its wall clock says, at once."""
+        """After a machine wakes from sleep, its wall clock is used at once."""
         replica, host = self.cluster.replicas["s1r0"], self.cluster.world.hosts["s1r0"]
         before = replica.now()
 
@@ -52,8 +52,7 @@ class ReplicaTests(SynchronousTestCase):
         self.assertNotIn("has jumped", "".join(self.cluster.logs.lines))
 
     def test_namesake(self) -> None:
-        """An empty replica whose address stands in a running member's place, in its own
-        configuration alone, disturbs nobody."""
+        """A misconfigured empty replica with a member's name disturbs no connection."""
         cluster, address = self.cluster, "10.0.1.9:5005"
         cluster.run_for(3)
         mistaken = parse(PATIENT.replace("10.0.1.1:5005", address), "mistaken")
@@ -71,7 +70,7 @@ class ReplicaTests(SynchronousTestCase):
         self.assertIn("s1r0 has other members of group s1 configured", said)
 
     def test_stop_waits_once(self) -> None:
-        """What was drained in vain is not drained again: a stop keeps its time."""
+        """A stop does not wait again for a drain that has already timed out."""
         self.cluster.kill("s1r0", "s1r1", "s1r2")
         held: list[Any] = []
         account = {"username": "ada", "password": "correct horse"}
@@ -90,7 +89,7 @@ class ReplicaTests(SynchronousTestCase):
 
 
 class Founder:
-    """A member, ``s1r0``, that says what the test wants of the founders."""
+    """A fake ``s1r0`` that announces whichever founders the test sets."""
 
     def __init__(self, cluster: SimulatedCluster) -> None:
         self.secrets = cluster.configuration.secrets
@@ -127,20 +126,20 @@ class Founder:
         self.file_met = identity.file or ""
 
     def peer_up(self, name: str, identity: Identity) -> None:
-        """Its own connection is proven."""
+        """Ignore the event."""
 
     def peer_lost(self, name: str) -> None:
-        """Its own connection was made anew."""
+        """Ignore the event."""
 
     def peer_absent(self, name: str) -> None:
-        """Nobody has told it where the leader is."""
+        """Ignore the event."""
 
     def peer_message(self, sender: str, message: PeerMessage) -> None:
-        """It takes no part."""
+        """Ignore the message."""
 
 
 class UnfoundedTests(SynchronousTestCase):
-    """A replica that has missed how its group was founded."""
+    """A replica that missed its group's bootstrap."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(1)
@@ -149,8 +148,7 @@ class UnfoundedTests(SynchronousTestCase):
         self.cluster.run_for(A_WHILE)
 
     def test_asks_who_speaks_of_the_log(self) -> None:
-        """It takes nothing of Raft's before it knows the founders, and asks for them at
-        once, not when it would say hello again."""
+        """It drops a Raft message, and reconnects at once to learn the founders."""
         replica = self.cluster.replicas["s1r2"]
         self.assertEqual((self.founder.dialled, replica.status().role), (1, "learner"))
         names = self.cluster.topology.group("s1").names

@@ -29,7 +29,7 @@ MEMBERS = (Member("a", "127.0.0.1:1"), Member("b", "127.0.0.1:2"))
 
 
 class ReportTests(SynchronousTestCase):
-    """What the leader a of a and b says of itself."""
+    """The status and log lines of replica a, in a group with b."""
 
     def setUp(self) -> None:
         self.replica = Replica("a", ("a", "b"), Random(1))
@@ -102,7 +102,7 @@ class ReportTests(SynchronousTestCase):
         return said
 
     def test_heartbeat_asks_no_disk(self) -> None:
-        """Who leads is told without a look at the file, and as a status has it."""
+        """A heartbeat agrees with the status, but does not touch the file system."""
         self.lead()
 
         heartbeat = self.report.heartbeat()
@@ -118,7 +118,7 @@ class ReportTests(SynchronousTestCase):
         self.assertEqual((status.database_bytes, status.connections), (4096, 3))
 
     def test_pace_and_digest(self) -> None:
-        """A status tells how long it runs, its newest digest, and of its writes."""
+        """A status includes the uptime, the newest digest and write statistics."""
         self.clock.advance(90.04)
         fresh = self.report.status()
         self.assertEqual((fresh.digest, fresh.digest_index), (None, 0))
@@ -140,15 +140,14 @@ class ReportTests(SynchronousTestCase):
         self.assertApproximates(status.write_p99_ms, 5, 0.2)
 
     def test_role_of_a_new_file(self) -> None:
-        """A replica whose file does not count yet is a learner, whatever its Raft."""
+        """A replica whose file is not admitted reports itself as a learner."""
         self.raft.admitted = False
 
         self.assertEqual(self.report.heartbeat().role, "learner")
         self.assertEqual(self.report.status().role, "learner")
 
     def test_lost_majority_is_said_once(self) -> None:
-        """Where nobody is left to admit a new file the group has stopped: an error line
-        and the status say so, where it is not news of a moment."""
+        """A lost majority appears in the status, and is logged once if it persists."""
         for file in ("b2", "b1", "b2"):
             self.formation.met(Identity("c", "b", "peer", file=file), answered=True)
             self.report.note_lost_files(PATIENCE - 1)
@@ -167,8 +166,7 @@ class ReportTests(SynchronousTestCase):
         self.assertIsNone(self.report.status().stopped)
 
     def test_dispute_is_said_once(self) -> None:
-        """Which replicas hold which tables is an error line, repeated only where
-        another one joins in; the status says it as long as it lasts."""
+        """A digest dispute is shown in the status, and not logged repeatedly."""
         self.lead()
         two = Dispute(2, {"a": "0123456789abcdef" * 4, "b": "f" * 64})
         for dispute in (two, Dispute(3, two.digests)):
@@ -193,7 +191,7 @@ class ReportTests(SynchronousTestCase):
         self.assertIsNone(self.report.status().stopped)
 
     def test_lag_is_noted_once(self) -> None:
-        """A follower that falls behind is noted once, and again when it is back."""
+        """A lagging follower is logged once, and again when it has caught up."""
         self.lead()
         self.report.note_lags()
         self.assertEqual(self.said, [])

@@ -1,4 +1,4 @@
-"""What a replica makes of a file that fails it."""
+"""Scrubbing, and the classification of storage failures."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ from tests.replication.storage.limited import no_descriptors
 
 
 class FailureTests(SynchronousTestCase):
-    """A file is set aside for what is wrong with it, never for what a disk refuses."""
+    """A file is quarantined if it is damaged, but never for a disk error."""
 
     def test_full_disk(self) -> None:
-        """SQLite's own word for a full file stops the replica and keeps the file."""
+        """A full database is a disk error, so the file is kept."""
         connection = sqlite3.connect(":memory:")
         self.addCleanup(connection.close)
         connection.execute("CREATE TABLE t (x)")
@@ -50,7 +50,7 @@ class FailureTests(SynchronousTestCase):
         self.assertFalse(condemns_file(full))
 
     def test_damage(self) -> None:
-        """A checksum, the other replicas or SQLite may condemn a file."""
+        """A bad checksum, a divergence or SQLite corruption requires quarantine."""
         for error in (
             Damaged("an entry"),
             Outdated("the tables"),
@@ -60,7 +60,7 @@ class FailureTests(SynchronousTestCase):
             self.assertFalse(is_disk_trouble(Failure(error)), error)
 
     def test_our_own_mistake(self) -> None:
-        """A broken belief is neither: its traceback is wanted."""
+        """A programming error is neither a disk error nor damage."""
         broken = Failure(AssertionError("a belief"))
 
         self.assertFalse(condemns_file(broken))
@@ -68,7 +68,7 @@ class FailureTests(SynchronousTestCase):
 
 
 class OverloadedLeader:
-    """As much of a driver as a scrubber sees, with no room for another proposal."""
+    """A fake driver that rejects every proposal as ``overloaded``."""
 
     raft = SimpleNamespace(
         may_serve=True,
@@ -86,7 +86,7 @@ class MarkerTests(SynchronousTestCase):
     """The entries at which digests are compared."""
 
     def test_overloaded(self) -> None:
-        """A leader without room for a marker goes on, and tries again later."""
+        """An overloaded leader skips a marker, and tries again later."""
         clock, driver, failures = Clock(), OverloadedLeader(), list[Failure]()
         scrubber = Scrubber(
             cast("Any", driver),
@@ -109,7 +109,7 @@ class MarkerTests(SynchronousTestCase):
 
 class TurnTests(SynchronousTestCase):
     def test_never_at_once(self) -> None:
-        """Members that began together count apart, each within its share of time."""
+        """Members scrub at different times, and within their time budget."""
         for members, took in ((3, 2.0), (3, 15.0), (5, 15.0), (3, 200.0)):
             spans = []
             for place in range(members):
@@ -126,7 +126,7 @@ class TurnTests(SynchronousTestCase):
 
 
 class RecountTests(SynchronousTestCase):
-    """The recount of a file's tables, now and then."""
+    """The periodic scrub of a file's tables."""
 
     def setUp(self) -> None:
         self.clock = Clock()
@@ -155,8 +155,9 @@ class RecountTests(SynchronousTestCase):
         return scrubber
 
     def test_no_descriptors(self) -> None:
-        """A replica that cannot open its file once more goes on; what is wrong in it
-        is found when it can."""
+        """A scrub that cannot open the file is logged, and the next one finds the
+        damage.
+        """
         self.scrubber(self.store.recount)
         with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
             connection.execute("UPDATE till SET sum = 7")
@@ -172,7 +173,7 @@ class RecountTests(SynchronousTestCase):
         self.assertEqual([bool(each.check(Outdated)) for each in self.failures], [True])
 
     def test_damaged(self) -> None:
-        """Where a checksum is wrong there is nothing to wait for."""
+        """A bad checksum fails the replica at once."""
         self.scrubber(self.store.recount)
         with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
             connection.execute("UPDATE hard_state SET commit_index = 7")
@@ -183,7 +184,7 @@ class RecountTests(SynchronousTestCase):
         self.assertEqual(self.events, [])
 
     def test_stopped(self) -> None:
-        """A recount that the replica's end cuts short is not spoken of."""
+        """A scrub that a shutdown interrupts is not reported."""
         recounted: Deferred[Any] = Deferred()
         scrubber = self.scrubber(lambda: recounted)
         self.clock.advance(RECOUNT_SECONDS)
@@ -194,8 +195,7 @@ class RecountTests(SynchronousTestCase):
         self.assertEqual((self.failures, self.events), ([], []))
 
     def test_one_at_a_time(self) -> None:
-        """The replicas of a process count one after the other, also where one of them
-        ends in the middle of it, or before its turn."""
+        """A process runs one scrub at a time, even if replicas stop meanwhile."""
         counts: list[Deferred[Any]] = [Deferred() for _ in range(4)]
         begun: list[int] = []
 
@@ -214,7 +214,7 @@ class RecountTests(SynchronousTestCase):
         self.assertEqual((begun, self.failures, self.events), ([0, 1, 3], [], []))
 
     def test_large_tables(self) -> None:
-        """What takes long is done less often."""
+        """Slow scrubs run less often."""
         counts: list[Deferred[Any]] = []
 
         def count() -> Deferred[Any]:

@@ -1,4 +1,4 @@
-"""Snapshots between the drivers of a group: lost, refused, and tried again."""
+"""Snapshot transfers between drivers, with lost messages and failures."""
 
 from __future__ import annotations
 
@@ -44,11 +44,11 @@ from tests.replication.storage.limited import no_descriptors
 NAMES = ("a", "b", "c")
 PATIENCE = SNAPSHOT_PATIENCE * TICKS.election
 SETTLED = 2 * TICKS.election
-"""Ticks after which whatever was lost once has come."""
+"""Enough ticks to recover from one lost message."""
 
 
 class SlowDisk:
-    """A disk that can be held for a while: its jobs then wait."""
+    """A disk that queues its jobs while ``held`` is set."""
 
     def __init__(self) -> None:
         self.disk = InlineDisk()
@@ -81,7 +81,7 @@ class SlowWorker:
 
 
 class Member:
-    """One driver on one file, and all that it says to the others."""
+    """A driver with its own database, which records the messages that it sends."""
 
     def __init__(self, name: str, path: Path, clock: Any) -> None:
         self.name = name
@@ -115,7 +115,7 @@ class Member:
     def said(self) -> list[str]:
         return [str(formatEvent(event)) for event in self.events]
 
-    # --- driver.Surroundings --------------------------------------------------------
+    # --- DriverCallbacks ------------------------------------------------------------
 
     def send(self, voter: str, message: PeerMessage) -> None:
         self.sent.append((voter, message))
@@ -127,17 +127,17 @@ class Member:
         return Refused("not_leader", "somebody else leads")
 
     def nothing(self, *_: object) -> None:
-        """What else a replica is told."""
+        """Ignore a callback."""
 
     applied = installed = file_admitted = may_serve = disputed = standing = nothing
     speaks = regrouped = nothing
 
 
 class SnapshotTests(SynchronousTestCase):
-    """The leader a and the follower c have compacted what b lacks."""
+    """Leader a and follower c have compacted the entries that b lacks."""
 
     def setUp(self) -> None:
-        # Every row is a part.
+        # Make every row its own part.
         self.patch(snapshot, "SNAPSHOT_PART_BYTES_MAX", 1)
         self.clock = Clock()
         folder = Path(self.mktemp())
@@ -166,7 +166,7 @@ class SnapshotTests(SynchronousTestCase):
             self.assertEqual(member.failures, [], member.name)
 
     def connect(self, name: str) -> None:
-        """Make the connections between a member and all that are not cut off."""
+        """Connect a member to all members that are not cut off."""
         self.cut_off.discard(name)
         for other in NAMES:
             if other != name and other not in self.cut_off:
@@ -177,7 +177,7 @@ class SnapshotTests(SynchronousTestCase):
         self.members[name].driver.tell(lambda raft: raft.peer_connected(other))
 
     def pass_time(self, ticks: int) -> None:
-        """Let ticks pass for all that are connected, and carry what they say."""
+        """Tick the connected members, and deliver their messages."""
         for _ in range(ticks):
             for name in NAMES:
                 if name not in self.cut_off:
@@ -188,7 +188,7 @@ class SnapshotTests(SynchronousTestCase):
                 self.carry()
 
     def carry(self) -> None:
-        """Carry what the members have said."""
+        """Deliver the messages that the members have sent."""
         for member in self.members.values():
             sent, member.sent = member.sent, []
             for to, message in sent:
@@ -198,7 +198,7 @@ class SnapshotTests(SynchronousTestCase):
                     self.members[to].driver.receive(member.name, message)
 
     def lose_once(self, kind: type[PeerMessage], at: int) -> None:
-        """Lose the first message of a kind that has the number ``at``."""
+        """Drop the first message of type ``kind`` with the part number ``at``."""
         lost: list[PeerMessage] = []
 
         def loses(message: PeerMessage) -> bool:
@@ -215,15 +215,15 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.b.raft.applied_index, self.a.raft.applied_index)
 
     def alter(self, by: int) -> None:
-        """Change a row of a's, as a failing disk does: no digest hears of it."""
+        """Corrupt a row of replica a without updating its digest."""
         self.successResultOf(self.a.storage.flush())
         with closing(sqlite.connect(self.a.path, isolation_level=None)) as connection:
             connection.execute("UPDATE till SET sum = sum + ?", (by,))
 
-    # --- lost ------------------------------------------------------------------------
+    # --- lost messages ---------------------------------------------------------------
 
     def test_nothing_lost(self) -> None:
-        """Every part goes once, and is answered once."""
+        """Without losses, every part is sent once."""
         self.connect("b")
 
         self.pass_time(SETTLED)
@@ -233,7 +233,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.parts, list(range(len(self.parts))))
 
     def test_lost_part(self) -> None:
-        """A part that was lost is sent again long before a snapshot is begun anew."""
+        """A lost part is resent without restarting the snapshot."""
         self.lose_once(InstallSnapshot, 1)
         self.connect("b")
 
@@ -243,7 +243,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.parts[:3], [0, 1, 1])
 
     def test_lost_answer(self) -> None:
-        """A part whose answer was lost is answered again, and kept once."""
+        """A part whose reply was lost is acknowledged again, but stored only once."""
         self.lose_once(InstallSnapshotReply, 1)
         self.connect("b")
 
@@ -253,8 +253,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.parts[:3], [0, 0, 1])
 
     def test_lost_end(self) -> None:
-        """A leader that has not heard that its snapshot is installed, though every
-        part was answered, asks by the last part."""
+        """If the final reply is lost, the leader resends the last part."""
         lost: list[PeerMessage] = []
 
         def loses(message: PeerMessage) -> bool:
@@ -275,8 +274,9 @@ class SnapshotTests(SynchronousTestCase):
         self.assert_caught_up()
 
     def test_first_part_while_another_is_kept(self) -> None:
-        """A snapshot that is begun anew while a slow disk keeps a part of the former
-        is taken once that is done."""
+        """A snapshot that restarts while an earlier part is being stored still
+        succeeds.
+        """
         self.b.disk.held = True
         self.connect("b")
         self.pass_time(1)
@@ -293,8 +293,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assert_caught_up()
 
     def test_last_part_while_installing(self) -> None:
-        """Whose last answer was lost gets the last part again, now and then, which
-        does no harm to an installation that takes its time."""
+        """Repeats of the last part do not disturb a slow installation."""
         self.connect("b")
         last: list[int] = []
 
@@ -306,7 +305,7 @@ class SnapshotTests(SynchronousTestCase):
 
         self.loses = loses
         self.pass_time(1)
-        self.b.disk.waiting.popleft()()  # The last part is kept; what follows waits.
+        self.b.disk.waiting.popleft()()  # Store the last part, but hold later jobs.
         self.pass_time(3 * TICKS.election)
         self.assertEqual(len(last), 4)
         self.assertTrue(self.b.raft.installing)
@@ -317,8 +316,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assert_caught_up()
 
     def test_long_installation(self) -> None:
-        """A follower that installs for longer than any patience says that it does, and
-        finds the entries that came meanwhile in the leader's log."""
+        """During a very slow installation the leader waits, and keeps its log."""
         self.connect("b")
 
         def holds(message: PeerMessage) -> bool:
@@ -327,7 +325,7 @@ class SnapshotTests(SynchronousTestCase):
 
         self.loses = holds
         self.pass_time(1)
-        self.b.disk.waiting.popleft()()  # The last part is kept; what follows waits.
+        self.b.disk.waiting.popleft()()  # Store the last part, but hold later jobs.
         for _ in range(3):
             self.a.driver.propose(msgspec.Raw(b"1"))
             self.pass_time(PATIENCE)
@@ -340,11 +338,10 @@ class SnapshotTests(SynchronousTestCase):
         self.assert_caught_up()
         self.assertEqual(self.parts.count(0), 1)
 
-    # --- unfit -----------------------------------------------------------------------
+    # --- failures --------------------------------------------------------------------
 
     def test_damaged(self) -> None:
-        """What a leader with damaged tables sends is dropped: the replica that gets
-        it keeps its own file, and goes on as soon as it is sent something better."""
+        """A corrupt snapshot is dropped, and a later good one is installed."""
         self.alter(by=7)
         self.connect("b")
 
@@ -360,7 +357,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assert_caught_up()
 
     def test_no_descriptors(self) -> None:
-        """A leader that cannot open its file for a copy now goes on, and does later."""
+        """A leader that cannot open its file for a snapshot tries again later."""
         self.connect("b")
 
         with no_descriptors():

@@ -1,4 +1,4 @@
-"""How many ticks have passed."""
+"""The ticker reports how many ticks have passed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class TickerTests(SynchronousTestCase):
         self.ticks.append(count)
 
     def test_each(self) -> None:
-        """Each is heard of at its end, as long as it is not stopped."""
+        """Each tick is reported at its end, until the ticker is stopped."""
         self.clock.pump([0.2, 0.05, 0.25, 0.25])
         self.assertEqual(self.ticks, [1, 1, 1])
         self.ticker.stop()
@@ -30,7 +30,7 @@ class TickerTests(SynchronousTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_late(self) -> None:
-        """Those that were missed come together, and the next is on time."""
+        """Missed ticks are reported together, and the next one is on time."""
         self.clock.advance(1.1)
         self.assertEqual(self.ticks, [4])
         self.clock.advance(0.1)
@@ -39,7 +39,7 @@ class TickerTests(SynchronousTestCase):
         self.assertEqual(self.ticks, [4, 1])
 
     def test_stopped_within(self) -> None:
-        """Who is told may stop it, or fail: that is passed on, and was the last."""
+        """A callback may stop the ticker or raise, and no further tick follows."""
 
         def stop(_: int) -> None:
             self.ticker.stop()

@@ -1,4 +1,4 @@
-"""When a group speaks a new version, and who is let in before and after."""
+"""When a group upgrades its format version, and which peers it accepts."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ OLD, NEW = versions.FIRST, versions.NEWEST
 
 
 class Leader:
-    """The driver of a, and its Raft, as far as upgrades concern them.
+    """A fake driver and Raft node for replica a.
 
-    :ivar proposed: what it was given, each with what will tell how it ends.
+    :ivar proposed: each proposed payload, with the Deferred of its result.
     """
 
     leads = may_serve = True
@@ -48,7 +48,7 @@ class Leader:
 
 
 class UpgradingTests(SynchronousTestCase):
-    """Replica a leads b and c; its own release speaks the newest version."""
+    """Replica a leads b and c, and supports the newest version."""
 
     def setUp(self) -> None:
         self.leader = Leader()
@@ -79,7 +79,7 @@ class UpgradingTests(SynchronousTestCase):
         return said
 
     def test_waits_for_all(self) -> None:
-        """The entry is proposed once every member can follow, and not before."""
+        """The upgrade is proposed once every member supports it, and not before."""
         self.meet("b", OLD)
         self.upgrading.tick()
         self.upgrading.tick()
@@ -106,7 +106,7 @@ class UpgradingTests(SynchronousTestCase):
         self.assertEqual(entry, b'{"upgrade":7}')
 
     def test_a_refused_entry(self) -> None:
-        """It is proposed again as long as the group does not speak the version."""
+        """A failed upgrade is proposed again until it is applied."""
         for name in "bc":
             self.meet(name, NEW)
         self.upgrading.tick()
@@ -123,14 +123,14 @@ class UpgradingTests(SynchronousTestCase):
         self.assertEqual((self.upgrading.awaited, self.failures), ({}, []))
 
     def test_others_wait(self) -> None:
-        """Who does not lead proposes nothing, and waits for nobody."""
+        """A follower proposes nothing, and reports no blockers."""
         self.leader.leads = self.leader.may_serve = False
         self.upgrading.tick()
 
         self.assertEqual((self.leader.proposed, self.upgrading.awaited), ([], {}))
 
     def test_who_may_come_in(self) -> None:
-        """A member of the older release may until the entry is on its way."""
+        """An older member is accepted until the upgrade is proposed or in the log."""
         older = self.meet("b", OLD)
         self.assertIsNone(self.upgrading.too_old(older))
         self.leader.log.append(Entry(1, 1, Raw(b'{"upgrade":7}')))

@@ -1,4 +1,4 @@
-"""Lines that are wrong in many ways, the same ones in every run."""
+"""A deterministic fuzzer that mutates valid lines."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _SPICES = [
 def lines_like(
     samples: Sequence[bytes], *, count: int, seed: int = 7
 ) -> Iterator[bytes]:
-    """Make ``count`` lines, most of them samples that were tampered with."""
+    """Yield ``count`` lines, most of them mutations of ``samples``."""
     random = Random(seed)
     for _ in range(count):
         line = bytearray(random.choice(samples))

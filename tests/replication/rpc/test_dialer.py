@@ -34,7 +34,7 @@ def client_handshake(secrets: tuple[bytes, ...] = SECRETS) -> Handshake:
 
 
 class DialTests(SynchronousTestCase):
-    """The dialer's side, byte by byte."""
+    """The dialer's side of a connection, on an in-memory transport."""
 
     def setUp(self) -> None:
         self.clock = Clock()
@@ -54,7 +54,7 @@ class DialTests(SynchronousTestCase):
         self.connection.makeConnection(self.transport)
 
     def prove(self) -> None:
-        """Shake hands as the listener."""
+        """Complete the handshake, playing the listener."""
         self.connect()
         listener = Handshake(
             "listener", lambda: identity("s1r0"), "l", SECRETS, lambda theirs: None
@@ -67,7 +67,7 @@ class DialTests(SynchronousTestCase):
             self.connection.dataReceived(answer + b"\n")
 
     def test_proven(self) -> None:
-        """Lines after the handshake, in the same bytes too, are told to the owner."""
+        """After the handshake, each complete line is passed to the owner."""
         self.prove()
         connection = self.successResultOf(self.proven)
         self.assertEqual(connection.peer.replica, "s1r0")
@@ -79,7 +79,7 @@ class DialTests(SynchronousTestCase):
         self.assertEqual(self.lost, [True])
 
     def test_the_others_refusal(self) -> None:
-        """What the other side says against it is the failure."""
+        """The listener's error reply becomes the handshake's failure."""
         self.connect()
         self.connection.dataReceived(
             b'{"id":null,"error":{"code":"forbidden","message":"no\\u001b"}}\n'
@@ -90,7 +90,7 @@ class DialTests(SynchronousTestCase):
         self.assertTrue(self.transport.aborted)
 
     def test_nonsense(self) -> None:
-        """What is no handshake fails as one, and is shown escaped."""
+        """Garbage fails the handshake, with a printable message."""
         for line in [b"\xff\x00", b"{}", b'{"id":1,"ok":{}}', b"[" * 5_000, b""]:
             self.setUp()
             self.connect()
@@ -100,7 +100,7 @@ class DialTests(SynchronousTestCase):
             self.assertTrue(failure.getErrorMessage().isprintable())
 
     def test_hang(self) -> None:
-        """One who takes the connection and says nothing is given up in time."""
+        """A listener that never replies causes a timeout."""
         self.connect()
         self.clock.advance(HELLO_SECONDS_MAX)
 
@@ -110,7 +110,7 @@ class DialTests(SynchronousTestCase):
         self.assertEqual(self.lost, [])
 
     def test_lost_before(self) -> None:
-        """A connection that ends before it is proven is a failure, not a loss."""
+        """A connection that ends during the handshake fails without calling on_lost."""
         self.connect()
         self.connection.connectionLost(Failure(error.ConnectionDone()))
 
@@ -119,7 +119,7 @@ class DialTests(SynchronousTestCase):
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_pace(self) -> None:
-        """What is sent while the other side does not read is counted."""
+        """Bytes that are sent while the transport is paused are counted."""
         self.prove()
         self.connection.send(b"x" * 100)
         self.assertEqual(self.connection.unsent_bytes, 0)
@@ -130,7 +130,7 @@ class DialTests(SynchronousTestCase):
         self.assertEqual(self.connection.unsent_bytes, 0)
 
     def test_cancelled(self) -> None:
-        """An attempt that is given up leaves nothing behind."""
+        """A cancelled attempt stops connecting, and leaves no timer."""
         memory = MemoryReactorClock()
         endpoint = TCP4ClientEndpoint(memory, "127.0.0.1", 5005)
         attempt = dial(
@@ -146,7 +146,7 @@ class DialTests(SynchronousTestCase):
 
 
 class _Stubborn(Protocol):
-    """Proves itself, then reads nothing until it is told to."""
+    """Completes the handshake, then stops reading until it is resumed."""
 
     def __init__(self) -> None:
         self.handshake = Handshake(
@@ -173,7 +173,7 @@ class _Stubborn(Protocol):
 
 
 class SocketTests(TestCase):
-    """The same over this machine's sockets."""
+    """The dialer and the listener, over real loopback sockets."""
 
     async def listen(self, factory: Factory) -> TCP4ClientEndpoint:
         endpoint = TCP4ServerEndpoint(reactor, 0, interface="127.0.0.1")
@@ -192,7 +192,7 @@ class SocketTests(TestCase):
         return await dial(endpoint, client_handshake(), clock, heard, lambda: None)
 
     async def test_request(self) -> None:
-        """A proven connection carries requests and answers, and ends in order."""
+        """An authenticated connection carries a request and its reply."""
         host = Host()
         host.answers["whoami"] = lambda request: {"user": "ann"}
         clock: Any = reactor
@@ -212,7 +212,7 @@ class SocketTests(TestCase):
         self.assertTrue(host.asked[0][1])
 
     async def test_last_word(self) -> None:
-        """Who closes its side after its requests still gets every answer."""
+        """A client that half-closes after its requests still gets every reply."""
         host = Host()
         clock: Any = reactor
         listener = Listener(host, seams(clock), logger([]), 3.0)
@@ -230,7 +230,7 @@ class SocketTests(TestCase):
             @override
             def dataReceived(self, data: bytes) -> None:
                 heard.append(data)
-                # The ping's answer says that the host was asked before it.
+                # The ping's reply shows that the first request has been dispatched.
                 if len(host.waiting) == 1 and b'"id":2' in data:
                     clock.callLater(0, host.waiting[0].callback, {"version": 1})
 
@@ -246,7 +246,7 @@ class SocketTests(TestCase):
         )
 
     async def test_close_reaches_one_who_reads_late(self) -> None:
-        """All that was sent arrives before the end, however late it is read."""
+        """All data arrives before the close, however late it is read."""
         stubborn = _Stubborn()
         endpoint = await self.listen(Factory.forProtocol(lambda: stubborn))
         connection = await self.connect(endpoint, [], Deferred())

@@ -1,4 +1,4 @@
-"""Writes that do not wait for the reactor."""
+"""Direct and batched socket writes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ reactor: Any = _reactor
 
 
 class OutletTests(TestCase):
-    """What is written over a real connection."""
+    """Writes over a real loopback connection."""
 
     async def connect(self) -> tuple[Any, socket.socket]:
         """Return the listening side's transport, and the other end."""
@@ -45,7 +45,7 @@ class OutletTests(TestCase):
         return await connected, other
 
     async def test_at_once(self) -> None:
-        """A line has left before the reactor gets its turn."""
+        """A line is sent without waiting for the reactor."""
         stream, other = await self.connect()
 
         Outlet(stream).write(b"a line\n")
@@ -54,7 +54,7 @@ class OutletTests(TestCase):
         stream.abortConnection()
 
     async def test_dialled(self) -> None:
-        """What a replica has gathered leaves before a close, and not with a cut."""
+        """Batched data is sent before a close, but dropped by an abort."""
         for end, expected in (("loseConnection", b"a\nb\n"), ("abortConnection", b"")):
             network = GatedNetwork(SocketNetwork(reactor), Gate("", reactor, Logger()))
             server = socket.create_server(("127.0.0.1", 0))
@@ -79,7 +79,7 @@ class OutletTests(TestCase):
             self.assertEqual(received, expected)
 
     async def test_slow_reader(self) -> None:
-        """Whoever reads late gets all of it, in order, and then the end."""
+        """A slow reader gets all the data in order, before the close."""
         stream, other = await self.connect()
         outlet = Outlet(stream)
         lines = [b"%0999d\n" % number for number in range(10_000)]
@@ -92,7 +92,7 @@ class OutletTests(TestCase):
             self.assertEqual(await deferToThread(file.read), b"".join(lines))
 
     async def test_gathered(self) -> None:
-        """An outbox writes all, in order, but for what it was told to drop."""
+        """The batcher sends everything in order, except what was dropped."""
         stream, other = await self.connect()
         outbox, outlet = Outbox(), Outlet(stream)
         lines = [b"%0999d\n" % number for number in range(10_000)]
@@ -107,7 +107,7 @@ class OutletTests(TestCase):
             self.assertEqual(await deferToThread(file.read), b"".join(lines))
 
     async def test_lost(self) -> None:
-        """On a connection that is lost nothing is written, and nothing raised."""
+        """A write to a lost connection does nothing, and does not raise."""
         stream, other = await self.connect()
         outlet = Outlet(stream)
         stream.abortConnection()

@@ -1,4 +1,4 @@
-"""Ports that endpoint strings describe, on the real reactor."""
+"""Opening ports from endpoint strings, on the real reactor."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SSL = "ssl:0:interface=127.0.0.1"
 
 
 class ListenTests(TestCase):
-    """What can be had, and what cannot."""
+    """Valid endpoints are opened, and the others get a helpful error."""
 
     def refused(self, text: str) -> str:
         with self.assertRaises(StartError) as raised:
@@ -29,7 +29,7 @@ class ListenTests(TestCase):
         return line
 
     async def test_port(self) -> None:
-        """A port that is to be had is open when this returns."""
+        """The port accepts connections as soon as ``listen`` returns."""
         port = listen(reactor, TCP, ServerFactory(), "admin")
         self.addCleanup(port.stopListening)
 
@@ -38,14 +38,14 @@ class ListenTests(TestCase):
             pass
 
     def test_taken(self) -> None:
-        """A port that somebody has is told as such."""
+        """The error for a port in use says so."""
         with socket.create_server(("127.0.0.1", 0)) as held:
             line = self.refused(f"tcp:{held.getsockname()[1]}:interface=127.0.0.1")
 
         self.assertIn("in use; stop what holds it", line)
 
     def test_wrong_options(self) -> None:
-        """An option that is none, or has no such value, is told with what would be."""
+        """The error for an invalid option includes a valid example."""
         for text, words in (
             (f"{TCP}:foo=bar", "unexpected keyword argument 'foo'"),
             (f"{TCP}:backlog=x", "invalid literal for int() with base 10: 'x'"),
@@ -57,7 +57,7 @@ class ListenTests(TestCase):
             self.assertIn("expected options that Twisted knows, as in tcp:", line)
 
     def test_no_key(self) -> None:
-        """A key that is missing, unreadable or none is told with what would be one."""
+        """The error for a missing or invalid key includes a valid example."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir()
         letter = folder / "letter.pem"

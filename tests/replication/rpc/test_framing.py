@@ -24,7 +24,7 @@ def chunks(stream: bytes, sizes: list[int]) -> list[bytes]:
 
 
 class LineSplitterTests(SynchronousTestCase):
-    """Bytes to lines."""
+    """Splitting bytes into lines."""
 
     @given(
         st.lists(
@@ -51,7 +51,7 @@ class LineSplitterTests(SynchronousTestCase):
         self.assertFalse(splitter.unfinished)
 
     def test_longest_line_passes(self) -> None:
-        """A line of just the limit is a line, with LF and with CRLF."""
+        """A line of exactly the limit is accepted, with LF and with CRLF."""
         splitter = LineSplitter(5)
 
         self.assertEqual(splitter.feed(b"12345\n12345\r\n"), [b"12345", b"12345"])
@@ -60,7 +60,7 @@ class LineSplitterTests(SynchronousTestCase):
         self.assertEqual(splitter.feed(b"\n"), [b"12345"])
 
     def test_longer_line_loses_the_framing(self) -> None:
-        """A longer line is told once, after the lines before it, then nothing is."""
+        """A longer line raises once, and later data is ignored."""
         splitter = LineSplitter(5)
 
         with self.assertRaises(LineTooLong) as raised:
@@ -70,7 +70,7 @@ class LineSplitterTests(SynchronousTestCase):
         self.assertEqual(splitter.feed(b"d\n"), [])
 
     def test_endless_line_is_not_kept(self) -> None:
-        """A stream without a line's end is given up as soon as it is too long."""
+        """An endless line is discarded as soon as it exceeds the limit."""
         splitter = LineSplitter(1_000)
 
         def feed_for_ever() -> None:
@@ -82,10 +82,10 @@ class LineSplitterTests(SynchronousTestCase):
 
 
 class StrangerTests(SynchronousTestCase):
-    """What browsers and others say to any port."""
+    """Recognising other protocols that browsers can send to any port."""
 
     def test_http(self) -> None:
-        """A request line is told from a command and from a request of ours."""
+        """An HTTP request line is distinguished from admin commands and JSON."""
         for line in [
             b"POST /kill HTTP/1.1",
             b"GET http://127.0.0.1:8023/ HTTP/1.0",
@@ -97,8 +97,7 @@ class StrangerTests(SynchronousTestCase):
             self.assertFalse(is_http(line), line)
 
     def test_text(self) -> None:
-        """Lines of text begin with no control character but blanks and line ends, and
-        with no byte that begins none in UTF-8."""
+        """Text may start with whitespace or valid UTF-8, but with no other byte."""
         for beginning in [b"list", b'{"id"', b"\r\n", b"\tlist", b"\xc3\xa9", b""]:
             self.assertTrue(is_text(beginning), beginning)
         for beginning in [b"\x16\x03\x01", b"\0\x01", b"\x80.\x01", b"\x1b["]:
@@ -106,7 +105,7 @@ class StrangerTests(SynchronousTestCase):
 
 
 class EncodeLineTests(SynchronousTestCase):
-    """Values to lines."""
+    """Encoding values as lines."""
 
     def test_newlines_never_leave(self) -> None:
         """Neither a newline in a string nor one between raw tokens breaks a line."""

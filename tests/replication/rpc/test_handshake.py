@@ -55,7 +55,7 @@ def side(
 
 
 def shake(dialer: Handshake, listener: Handshake) -> list[bytes]:
-    """Let both sides talk until they are done; return all that was said."""
+    """Run both sides to completion, and return all lines that were sent."""
     said = [dialer.start()]
     turns = [listener, dialer]
     while not (dialer.done and listener.done):
@@ -70,7 +70,7 @@ class HandshakeTests(SynchronousTestCase):
     """Both sides prove that they know the secret."""
 
     def test_two_members_meet(self) -> None:
-        """Each learns who the other is, in four lines."""
+        """Each side learns the other's identity, in four lines."""
         dialer, listener = (
             side("dialer", identity()),
             side("listener", identity("s1r1")),
@@ -86,8 +86,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertEqual(listener.peer, identity(speaks=newest))
 
     def test_strangers_hear_little(self) -> None:
-        """Before it is proved who asks, a listener says no more than whom he reached;
-        a member knows all in the end, as it is then."""
+        """The listener sends a brief hello first, and its full one after the proof."""
         mine = identity(
             "s1r1",
             starts=3,
@@ -111,7 +110,7 @@ class HandshakeTests(SynchronousTestCase):
             self.assertEqual(dialer.peer, replace(mine, speaks=versions.NEWEST))
 
     def test_proof_covers_the_late_hello(self) -> None:
-        """Nobody changes what comes with a proof, or leaves it out."""
+        """Changing or removing the full hello invalidates the proof."""
         said: dict[str, bytes] = {}
         for change in ("nothing", "file", "all"):
             dialer, listener = (
@@ -136,7 +135,7 @@ class HandshakeTests(SynchronousTestCase):
             self.assertEqual(dialer.done, change == "nothing")
 
     def test_other_members(self) -> None:
-        """A listener whose configuration differs is found out, though late."""
+        """The dialer detects a different member list from the full hello."""
         mine = identity()
         dialer = side("dialer", mine)
         listener = Handshake(
@@ -153,7 +152,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertIn("s1r1 has other members of group s1", str(raised.exception))
 
     def test_release_0_1_0(self) -> None:
-        """Its hello is understood as it was sent, and says nothing of versions."""
+        """A hello from release 0.1.0 is accepted, and implies the first version."""
         hello = (
             b'{"hello":{"cluster":"demo","replica":"s1r1","purpose":"peer","group":"s1",'
             b'"members":"abc","incarnation":"1","file":null,"starts":0,"lives":{},'
@@ -167,21 +166,21 @@ class HandshakeTests(SynchronousTestCase):
         assert listener.peer is not None
         assert answer is not None
         self.assertEqual(listener.peer.speaks, versions.FIRST)
-        # It refuses a field that it does not know.
+        # That release rejects unknown fields, so the reply must have none.
         said = msgspec.json.decode(answer)
         known = msgspec.json.decode(hello)
         self.assertEqual(said.keys(), known.keys())
         self.assertLessEqual(said["hello"].keys(), known["hello"].keys())
 
     def test_without_a_secret(self) -> None:
-        """A cluster on loopback may have none, which is a secret like any other."""
+        """The handshake works with the empty secret that a loopback cluster may use."""
         shake(
             side("dialer", identity(), secrets=(b"",)),
             side("listener", identity("s1r1"), secrets=(b"",)),
         )
 
     def test_identity_is_that_of_the_moment(self) -> None:
-        """What changes while a process runs is what it is when it is said."""
+        """The identity is read when it is sent, not when the handshake is created."""
         leads = [False]
         listener = Handshake(
             "listener",
@@ -199,7 +198,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertTrue(dialer.peer.leads)
 
     def test_new_secret(self) -> None:
-        """While a new secret comes to one host after the other, all believe all."""
+        """Hosts at adjacent steps of a secret rotation accept each other."""
         steps = [(b"old",), (b"old", b"new"), (b"new", b"old"), (b"new",)]
         for before, after in pairwise(steps):
             for mine, theirs in ((before, after), (after, before)):
@@ -214,7 +213,7 @@ class HandshakeTests(SynchronousTestCase):
             )
 
     def test_other_secret(self) -> None:
-        """Neither side believes one who does not know the secret."""
+        """Each side rejects a peer that does not know the secret."""
         dialer = side("dialer", identity(), secrets=(b"other",))
         listener = side("listener", identity("s1r1"))
         with self.assertRaises(HelloRefused) as raised:
@@ -222,7 +221,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertEqual(str(raised.exception), "the secret differs from the one here")
         self.assertFalse(listener.done)
 
-        # A listener that believes everybody is not believed.
+        # A listener that skips the check is still rejected by the dialer.
         dialer = side("dialer", identity())
         liar = side("listener", identity("s1r1"), secrets=(b"other",))
         hello = liar.receive(dialer.start())
@@ -233,7 +232,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertFalse(dialer.done)
 
     def test_captured_lines_are_of_no_use(self) -> None:
-        """What was said on one connection proves nothing on the next."""
+        """Lines that are replayed from an earlier connection are rejected."""
         said = shake(
             side("dialer", identity(), challenge="1"),
             side("listener", identity("s1r1"), challenge="2"),
@@ -260,7 +259,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertRaises(HelloRefused, dialer.receive, proof)
 
     def test_changed_hello_breaks_the_proof(self) -> None:
-        """Who changes a hello under way cannot prove it."""
+        """A hello that is modified in transit invalidates the proof."""
         dialer, listener = (
             side("dialer", identity()),
             side("listener", identity("s1r1")),
@@ -273,7 +272,7 @@ class HandshakeTests(SynchronousTestCase):
         self.assertRaises(HelloRefused, listener.receive, proof)
 
     def test_garbage(self) -> None:
-        """Whatever bytes come, they are refused in one printable line, or right."""
+        """Garbage never completes a handshake, and errors are short and printable."""
         said = shake(side("dialer", identity()), side("listener", identity("s1r1")))
         for line in lines_like([said[0], said[2]], count=10_000):
             listener = side("listener", identity("s1r1"))
@@ -287,7 +286,7 @@ class HandshakeTests(SynchronousTestCase):
 
 
 class MismatchTests(SynchronousTestCase):
-    """Who does not belong together, and how that is said."""
+    """Mismatched identities, and the messages that describe them."""
 
     def refusal(self, theirs: Identity, *, dialled: str | None = None) -> str:
         listener = side("listener", identity("s1r1"), dialled=dialled)
@@ -297,7 +296,7 @@ class MismatchTests(SynchronousTestCase):
         return str(raised.exception)
 
     def test_each_difference_is_told(self) -> None:
-        """One line says what differs, and both values."""
+        """The message names the field that differs, and both values."""
         for fields, says in [
             ({"cluster": "shop"}, 'cluster "shop", here "demo"'),
             ({"group": "s2"}, 'group "s2", here "s1"'),
@@ -317,19 +316,19 @@ class MismatchTests(SynchronousTestCase):
         )
 
     def test_groups_that_were_formed_apart(self) -> None:
-        """Group ids count where both sides have them."""
+        """Group ids are compared only if both sides have one."""
         mine = identity("s1r1", group_id="g1", founders={"s1r1": "f1"})
         self.assertIsNone(peer_mismatch(mine, identity(), None))
         self.assertEqual(
             peer_mismatch(mine, identity(group_id="g2"), None),
             'group id "g2", here "g1"',
         )
-        # Whose file counts changes with every replica that lost its own.
+        # The founders may differ, because they change whenever a file is replaced.
         other = identity(founders={"s1r1": "f2"})
         self.assertIsNone(peer_mismatch(mine, other, None))
 
     def test_another_version(self) -> None:
-        """A later release is told by its version, whatever else it says."""
+        """An unknown handshake version is reported, whatever the hello contains."""
         listener = side("listener", identity("s1r1"))
         hello = b'{"hello":{"new":1},"version":2,"more":[]}'
         with self.assertRaises(HelloRefused) as raised:
@@ -337,12 +336,12 @@ class MismatchTests(SynchronousTestCase):
         self.assertEqual(str(raised.exception), "protocol version 2, here 1")
 
     def test_long_hello(self) -> None:
-        """A hello's strings are bounded."""
+        """A hello with an overlong string is rejected."""
         long = identity("x" * (HELLO_STRING_CHARACTERS_MAX + 1))
         self.assertIn("came instead of a hello", self.refusal(long))
 
     def test_supervisors_hello(self) -> None:
-        """A supervisor's hello is told from any other line, whatever its bytes."""
+        """A supervisor's hello is recognised, and garbage never raises."""
         peers = side("dialer", identity()).start()
         line = side("dialer", identity(purpose="supervisor")).start()
         self.assertTrue(is_supervisors_hello(line))
@@ -352,7 +351,7 @@ class MismatchTests(SynchronousTestCase):
             is_supervisors_hello(other)
 
     def test_first_lines(self) -> None:
-        """A hello is told from a client's request."""
+        """A hello is distinguished from a client's request."""
         hello = side("dialer", identity()).start()
         spaced = msgspec.json.format(hello, indent=1).replace(b"\n", b" ")
         self.assertTrue(is_hello(hello))

@@ -69,7 +69,7 @@ SAMPLES: list[PeerMessage] = [
 
 
 class MessageTests(SynchronousTestCase):
-    """What replicas of one group say to each other."""
+    """Encoding and decoding Raft messages."""
 
     @given(messages)
     def test_round_trip(self, message: PeerMessage) -> None:
@@ -85,7 +85,7 @@ class MessageTests(SynchronousTestCase):
             )
 
     def test_garbage_is_a_bad_message(self) -> None:
-        """Whatever bytes come, they are a message or a BadMessage."""
+        """Any bytes either decode to a message or raise BadMessage."""
         for line in lines_like([encode_message(m) for m in SAMPLES], count=10_000):
             try:
                 decode_message(line)
@@ -93,8 +93,7 @@ class MessageTests(SynchronousTestCase):
                 self.assertTrue(str(error).isprintable())
 
     def test_no_text(self) -> None:
-        """Bytes that are no UTF-8 are refused in a command, too, which is not looked
-        into before it is applied."""
+        """Invalid UTF-8 is rejected even inside a command, which stays undecoded."""
         line = encode_message(
             AppendEntries(3, 7, 2, 6, (Entry(8, 3, msgspec.Raw(b'{"do":"XYZ"}')),))
         )
@@ -104,7 +103,7 @@ class MessageTests(SynchronousTestCase):
                 decode_message(line.replace(b"XYZ", bad))
 
     def test_impossible_logs_are_refused(self) -> None:
-        """Numbers out of bounds, gaps and falling terms never reach a log."""
+        """Out-of-range numbers, index gaps and decreasing terms are rejected."""
         null = msgspec.Raw(b"null")
         impossible: list[PeerMessage] = [
             PreVote(-1, 0, 0),

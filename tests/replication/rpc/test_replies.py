@@ -19,10 +19,10 @@ class _Cart(msgspec.Struct):
 
 
 class ReplyTests(SynchronousTestCase):
-    """Answers, there and back."""
+    """Encoding and decoding replies."""
 
     def test_success(self) -> None:
-        """Structs, objects and raw JSON are all answered alike."""
+        """Structs, dicts and raw JSON are encoded alike."""
         for value in [_Cart(3), {"version": 3}, msgspec.Raw(b'{\n"version":3}')]:
             line = encode_ok("x", value)
 
@@ -45,7 +45,7 @@ class ReplyTests(SynchronousTestCase):
         self.assertEqual(reply.error.details, {"leader": None})
 
     def test_event(self) -> None:
-        """An event names the watch."""
+        """An event carries the id of its watch."""
         line = encode_event(2, msgspec.Raw(b'{"revision":5}'))
 
         self.assertEqual(line, b'{"id":2,"event":{"revision":5}}')
@@ -54,15 +54,14 @@ class ReplyTests(SynchronousTestCase):
         self.assertEqual(bytes(event), b'{"revision":5}')
 
     def test_unknown_code_leaves_the_outcome_unknown(self) -> None:
-        """Of a code from a later release nothing is concluded."""
+        """An error code from a later release is treated as an unknown outcome."""
         error = decode_reply(b'{"id":1,"error":{"code":"new","message":"?"}}').error
 
         assert error is not None
         self.assertIn(error.code, OUTCOME_UNKNOWN)
 
     def test_no_text(self) -> None:
-        """Bytes that are no UTF-8 are refused wherever they are: who reads the value
-        later relies on it."""
+        """Invalid UTF-8 is rejected in every field, including undecoded ones."""
         for line in (
             b'{"id":1,"ok":{"name":"\xff"}}',
             b'{"id":1,"event":{"name":"\xed\xa0\x80"}}',
@@ -72,7 +71,7 @@ class ReplyTests(SynchronousTestCase):
                 decode_reply(line)
 
     def test_garbage(self) -> None:
-        """Whatever bytes come, they are a reply or a BadReply."""
+        """Any bytes either decode to a reply or raise BadReply."""
         samples = [
             encode_ok(1, {"a": [1, {"b": None}]}),
             encode_error(None, Refused("timeout", "?", {"x": [1]})),

@@ -45,13 +45,13 @@ SAMPLES = [
 
 
 def parsed(request: Request) -> dict[str, Any]:
-    """A request's fields, with its arguments read."""
+    """Return a request's fields, with its arguments decoded."""
     fields = msgspec.structs.asdict(request)
     return {**fields, "args": msgspec.json.decode(request.args)}
 
 
 def outcome(line: bytes) -> tuple[Any, ...]:
-    """What becomes of a line: its id, and its checked arguments or why not."""
+    """Return a line's validated fields and arguments, or its id and error code."""
     try:
         request = decode_request(line)
     except BadLine as bad:
@@ -64,7 +64,7 @@ def outcome(line: bytes) -> tuple[Any, ...]:
 
 
 class RequestTests(SynchronousTestCase):
-    """Requests that are in order."""
+    """Valid requests."""
 
     @given(
         ids,
@@ -103,7 +103,7 @@ class RequestTests(SynchronousTestCase):
         )
 
     def test_left_out_is_null(self) -> None:
-        """What is optional may be left out or null; arguments may be left out."""
+        """Optional fields may be omitted or null, and ``args`` may be omitted."""
         for line in [
             b'{"id":1,"call":"ping"}',
             b' {"call" : "ping", "args" : {} , "id" : 1}\t',
@@ -113,7 +113,7 @@ class RequestTests(SynchronousTestCase):
 
 
 class BadLineTests(SynchronousTestCase):
-    """Lines that are none: bad_request, with the id wherever there is one."""
+    """Invalid lines get ``bad_request``, with their id if it is usable."""
 
     def assert_bad(self, line: bytes, request_id: int | str | None, says: str) -> None:
         with self.assertRaises(BadLine) as raised:
@@ -124,7 +124,7 @@ class BadLineTests(SynchronousTestCase):
         self.assertLess(len(raised.exception.refused.message), 300)
 
     def test_what_is_no_json_object(self) -> None:
-        """Without a JSON object there is no id."""
+        """A line that is not a JSON object gets an error without an id."""
         for line, says in [
             (b"", "not JSON"),
             (b"hello", "not JSON"),
@@ -148,7 +148,7 @@ class BadLineTests(SynchronousTestCase):
             self.assert_bad(line, None, says)
 
     def test_what_is_no_request(self) -> None:
-        """A JSON object keeps its id, however wrong the rest is."""
+        """An error keeps the request's id, however wrong the other fields are."""
         deep = JSON_DEPTH_MAX + 1
         for rest, says in [
             (b"", "call is missing"),
@@ -185,7 +185,7 @@ class BadLineTests(SynchronousTestCase):
             self.assert_bad(b'{"id": "x:y"' + rest + b"}", "x:y", says)
 
     def test_ids_that_nobody_can_use(self) -> None:
-        """An id that is none is answered with null."""
+        """An invalid id is replaced by null in the error."""
         for given_id in [
             b"null", b"true", b"1.0", b"1e3", b"[]", b"{}", b'""', b"9007199254740993",
             b"9" * 30, b'"' + b"x" * 65 + b'"', b'"\\ud800"', b'"\\u0000"',
@@ -198,7 +198,7 @@ class BadLineTests(SynchronousTestCase):
         self.assert_bad(b'{"call": "ping"}', None, "id is missing")
 
     def test_depth_of_32_is_permitted(self) -> None:
-        """The deepest JSON that is permitted is refused for what it says alone."""
+        """JSON at exactly the depth limit is not rejected for its depth."""
         inner = JSON_DEPTH_MAX - 1
         line = b'{"id": 7, "args": ' + b"[" * inner + b"]" * inner + b"}"
         self.assert_bad(line, 7, "call is missing")
@@ -206,7 +206,7 @@ class BadLineTests(SynchronousTestCase):
         self.assertEqual(decode_request(brackets).key, "[{" * 30)
 
     def test_strangers_are_quoted_briefly(self) -> None:
-        """A message shows little of what was sent, and that in printable ASCII."""
+        """An error quotes only a little of the input, in printable ASCII."""
         for name in ["\x1b[31m\r\x7f\x85", "x" * 100_000, "\u202e\ud83d\ude00"]:
             line = json.dumps({"id": 7, "call": "ping", name: 1}).encode()
             with self.assertRaises(BadLine) as raised:
@@ -218,10 +218,10 @@ class BadLineTests(SynchronousTestCase):
 
 
 class GarbageTests(SynchronousTestCase):
-    """Lines that somebody made up."""
+    """Fuzzed lines."""
 
     def test_garbage_is_refused_in_order(self) -> None:
-        """Whatever bytes come, they are a request, or refused as a bad one."""
+        """Fuzzed lines either decode or are rejected with an API error."""
         refused = 0
         for line in lines_like(SAMPLES, count=10_000):
             _, *rest = outcome(line)
@@ -229,11 +229,11 @@ class GarbageTests(SynchronousTestCase):
         self.assertGreater(refused, 5_000)
 
     def test_fast_way_takes_nothing_else(self) -> None:
-        """What the fast way takes, the exact way takes as the same."""
+        """The fast path and the strict path give the same result."""
         taken = 0
         for line in lines_like(SAMPLES, count=10_000, seed=8):
             fast = outcome(line)
-            # An escaped letter changes nothing but the way that is taken.
+            # Escaping a letter forces the strict path without changing the meaning.
             slow = outcome(line.replace(b'"id"', b'"\\u0069d"', 1))
             if len(fast) > 2:
                 taken += 1
@@ -244,23 +244,22 @@ class GarbageTests(SynchronousTestCase):
 
     @given(st.binary(max_size=200))
     def test_bytes_never_break_it(self, line: bytes) -> None:
-        """Bytes at random are refused, and nothing else happens."""
+        """Random bytes raise only the expected exception."""
         self.assertRaises(BadLine, decode_request, line)
 
 
 class ExactTests(SynchronousTestCase):
-    """The slow way, on its own."""
+    """The strict parser by itself."""
 
     @given(values)
     def test_reads_what_json_reads(self, value: Any) -> None:
-        """A JSON text without faults says what it says."""
+        """Valid JSON is parsed to the same value as by the json module."""
         exact = read_exactly(json.dumps(value).encode())
 
         self.assertEqual((exact.value, exact.fault), (value, None))
 
     def test_no_value_is_made_of_too_many(self) -> None:
-        """A line with more values than any request has is refused unread, but for its
-        id: each of them costs more than the bytes that it came in."""
+        """A line with too many values is rejected, and only its id is parsed."""
         for value in [b"{}", b"[]", b"1", b'""', b'{"a":1,"a":1}', b'"\\n"']:
             values = b",".join([value] * JSON_SIGNS_MAX)
             exact = read_exactly(b'{"args":{"a":[' + values + b']},"id":7}')
@@ -269,7 +268,7 @@ class ExactTests(SynchronousTestCase):
             self.assertIn("quotes, commas and brackets", str(exact.fault))
 
     def test_bad_lines_are_not_slow(self) -> None:
-        """Lines that are made to be slow are read in time linear in their length."""
+        """Pathological lines are parsed in linear time."""
         size = 200_000
         for line in [
             b'{"id":1,"a":' + b"{" * 40 + b'"\\' * size,

@@ -1,4 +1,4 @@
-"""Host names, with those who know them, do not know them, or say nothing."""
+"""Host name resolution with working, failing and unresponsive name servers."""
 
 from __future__ import annotations
 
@@ -17,21 +17,21 @@ from cartnet.base.limits import LOOK_UP_SECONDS_MAX
 from cartnet.replication.rpc.resolver import Names, find_here
 
 HERE: Final = ("203.0.113.1", "::1", "127.0.0.1")
-"""Addresses of a name that is this machine's, and another one's (RFC 5737) besides."""
+"""The addresses of a local name, including one that is not local (RFC 5737)."""
 
 ELSEWHERE: Final = ("203.0.113.2",)
 
 
 HEARD_SECONDS_MAX = 60.0
-"""A thread that says nothing for longer hangs."""
+"""A lookup thread that takes longer than this is considered hung."""
 
 
 class Server:
-    """A name server.
+    """A fake name server.
 
-    :ivar known: the addresses that it tells.
-    :ivar silent: names of which it says nothing before :meth:`speak`.
-    :ivar asked: for which names, in this order.
+    :ivar known: the addresses that it returns, by name.
+    :ivar silent: the names whose lookups block until :meth:`unblock`.
+    :ivar queries: the names that were looked up, in order.
     """
 
     def __init__(self, **known: Sequence[str]) -> None:
@@ -53,7 +53,7 @@ class Server:
 
 
 class Loop(Clock):
-    """A reactor's clock, and what threads want to have done in the reactor's own."""
+    """A fake reactor with a clock, and a queue for ``callFromThread``."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -65,12 +65,12 @@ class Loop(Clock):
         self._asked.put(partial(function, *args))
 
     def hear(self) -> None:
-        """Do the next of it, once it comes."""
+        """Wait for the next call from a thread, and run it."""
         self._asked.get(timeout=HEARD_SECONDS_MAX)()
 
 
 class NamesTests(SynchronousTestCase):
-    """A process that runs, and dials hosts by their names."""
+    """Resolving names while the reactor runs."""
 
     def setUp(self) -> None:
         self.server = Server(shop=("203.0.113.1", "2001:db8::1"))
@@ -79,13 +79,13 @@ class NamesTests(SynchronousTestCase):
         self.names = Names(self.loop, self.server.look_up)
 
     def addresses(self, host: str) -> Sequence[str]:
-        """What a server that speaks says of a name."""
+        """Resolve a name, and wait for the result."""
         asked = self.names.addresses(host)
         self.loop.hear()
         return self.successResultOf(asked)
 
     def test_addresses(self) -> None:
-        """A name stands for all its addresses, an address for itself."""
+        """A name resolves to all its addresses, and an IP address to itself."""
         self.assertEqual(self.addresses("shop"), self.server.known["shop"])
         for address in ("203.0.113.7", "2001:db8::7"):
             asked = self.names.addresses(address)
@@ -93,7 +93,7 @@ class NamesTests(SynchronousTestCase):
         self.assertEqual(self.server.asked, ["shop"])
 
     def test_unknown(self) -> None:
-        """What nobody knows is asked for again."""
+        """A failed lookup is not cached."""
         for _ in range(2):
             asked = self.names.addresses("nobody")
             self.loop.hear()
@@ -101,8 +101,7 @@ class NamesTests(SynchronousTestCase):
         self.assertEqual(self.server.asked, ["nobody"] * 2)
 
     def test_silence(self) -> None:
-        """A silent server is asked for a name once, however many wait; they soon hear
-        what was known last, and who comes later hears it at once."""
+        """A hung lookup is shared, and its callers get the last known addresses."""
         last = self.addresses("shop")
         self.server.silent = {"shop", "absent"}
         waiting = [self.names.addresses("shop") for _ in range(100)]
@@ -124,7 +123,7 @@ class NamesTests(SynchronousTestCase):
         self.assertEqual(len(self.server.asked), 5)
 
     def test_cancelled(self) -> None:
-        """Who waits no longer is not told; the others are."""
+        """Cancelling one caller does not affect the others."""
         self.server.silent = {"shop"}
         gone, patient = (self.names.addresses("shop") for _ in range(2))
 
@@ -138,7 +137,7 @@ class NamesTests(SynchronousTestCase):
 
 
 class FindHereTests(SynchronousTestCase):
-    """A start, which has to know which hosts are this machine."""
+    """Finding at start-up which host names refer to this machine."""
 
     def setUp(self) -> None:
         self.server = Server(here=HERE, elsewhere=ELSEWHERE, six=("::1",))
@@ -151,7 +150,7 @@ class FindHereTests(SynchronousTestCase):
         return find_here(hosts, wait or self.waited.append, self.server.look_up)
 
     def test_addresses_here(self) -> None:
-        """Each host that is here has an address to listen on, rather an IPv4 one."""
+        """Each local host gets an address to listen on, preferably IPv4."""
         found = self.find("here", "elsewhere", "six")
 
         self.assertEqual(found, {"here": "127.0.0.1", "six": "::1"})
@@ -159,13 +158,12 @@ class FindHereTests(SynchronousTestCase):
         self.assertEqual(self.waited, [])
 
     def test_others_are_unknown(self) -> None:
-        """Where one host is here nobody waits for the names of others."""
+        """Once one host is local, unresolved names are not waited for."""
         self.assertEqual(self.find("here", "later"), {"here": "127.0.0.1"})
         self.assertEqual(self.waited, [])
 
     def test_known_later(self) -> None:
-        """A name that nobody knows yet is asked for until it is known, or another is
-        here; who waits for that is told."""
+        """Unresolved names are reported, and retried until one is local."""
 
         def wait(hosts: Sequence[str]) -> None:
             self.waited.append(hosts)

@@ -1,4 +1,4 @@
-"""What customers were told, against logs that say something else."""
+"""The check of customers' calls against the logs."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from cartnet.verification.workload.history import History
 
 
 class UnheardTests(SynchronousTestCase):
-    """Ann has never heard what came of her checkout; her order was placed."""
+    """Ann's order was placed, but she never got the reply to her checkout."""
 
     def setUp(self) -> None:
         self.shard = ShardBook()
@@ -33,7 +33,7 @@ class UnheardTests(SynchronousTestCase):
         return [str(each.told) for each in found]
 
     def test_right(self) -> None:
-        """An order that was asked for, at this total or any, may be placed."""
+        """An order may be placed at the expected total, or if none was expected."""
         for expected in (200, None):
             self.history.operations.clear()
             self.asked(expected)
@@ -41,11 +41,11 @@ class UnheardTests(SynchronousTestCase):
             self.assertEqual(self.check(), ["unheard order g-6"])
 
     def test_another_total(self) -> None:
-        """Nobody's order is placed at a total that they did not expect (O3)."""
+        """An order at a total other than the expected one is detected (O3)."""
         self.asked(150)
 
         self.assertRaisesRegex(Incorrect, "O3 .* taken at 200", self.check)
 
     def test_not_asked_for(self) -> None:
-        """Nor one that nobody has asked for (O1)."""
+        """An order that nobody requested is detected (O1)."""
         self.assertRaisesRegex(Incorrect, "O1 S10", self.check)

@@ -1,4 +1,4 @@
-"""Replays of whole logs."""
+"""Replaying a group's whole log."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from cartnet.verification.workload.findings import Incorrect, Tally
 
 class ReplayTests(SynchronousTestCase):
     def test_given_back(self) -> None:
-        """The tables of a replay that nobody looks at any more take no memory."""
+        """A replay's database is closed once nothing refers to it."""
         group = SimulatedCluster(seed=1).topology.group("it")
         tables = replay(Truth(group, Tally()), Tally())
         connection = tables.connection
@@ -25,7 +25,7 @@ class ReplayTests(SynchronousTestCase):
             connection.execute("SELECT 1")
 
     def test_gap(self) -> None:
-        """A log that is not known whole is not taken for a shorter one."""
+        """A gap in the known log is reported, not treated as the end of the log."""
         group = SimulatedCluster(seed=1).topology.group("it")
         truth = Truth(group, Tally())
         for index in (1, 3):

@@ -1,4 +1,4 @@
-"""What replicas hold once all is quiet."""
+"""The check for leaked resources in an idle cluster."""
 
 from __future__ import annotations
 
@@ -10,11 +10,10 @@ from cartnet.verification.simulator.cluster import SimulatedCluster
 
 
 class ResourcesTests(SynchronousTestCase):
-    """Connections that are too many, and those that only seem to be."""
+    """Leaked connections, and half-open ones that only look leaked."""
 
     def test_connections(self) -> None:
-        """Several of one host are too many, but not those whose other ends are gone and
-        could not say so: nobody ever writes to them."""
+        """Several connections from one host are a leak, unless they are half-open."""
         cluster = SimulatedCluster(1)
         cluster.start()
         cluster.run_until_serving()
@@ -39,7 +38,7 @@ class ResourcesTests(SynchronousTestCase):
         self.assertIsNone(excess(cluster))
 
     def test_half_a_connection(self) -> None:
-        """Nor those whose dialler died before it had them."""
+        """Connections whose dialer died before they were established are no leak."""
         cluster = SimulatedCluster(1)
         cluster.start()
         cluster.run_until_serving()

@@ -1,4 +1,4 @@
-"""The checkers of Rafts and files see what was broken on purpose."""
+"""The checkers of Raft state and files detect deliberate violations."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 class StepTests(SynchronousTestCase):
-    """One cluster that serves, with all checkers looking on."""
+    """Uses one running cluster, with all checkers attached."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=2)
@@ -38,7 +38,7 @@ class StepTests(SynchronousTestCase):
         self.assertIn(check, caught.exception.check)
 
     def test_all_is_well(self) -> None:
-        """A cluster that nobody has touched passes every check, often."""
+        """A correct cluster passes, and each check actually runs."""
         self.cluster.kill("s1r0")
         self.cluster.run_until_serving()
         self.cluster.start("s1r0")
@@ -50,7 +50,7 @@ class StepTests(SynchronousTestCase):
             self.assertGreater(made, 0, check)
 
     def test_two_leaders(self) -> None:
-        """A second leader of a term is seen (R1)."""
+        """A second leader in one term is detected (R1)."""
         leader, follower = self.raft("s1r0"), self.raft("s1r1")
         follower.term, follower.vote = leader.term, "s1r1"
         follower.become_leader()
@@ -60,7 +60,7 @@ class StepTests(SynchronousTestCase):
         self.assertIn("R1", caught.exception.check)
 
     def test_a_leader_that_lacks_an_entry(self) -> None:
-        """A later leader without what was committed before its term is seen (R4)."""
+        """A leader that lacks an earlier term's committed entry is detected (R4)."""
         raft = self.raft("s1r1")
         self.check_step("s1r1")
         raft.log.truncate_after(raft.commit_index - 1)
@@ -72,8 +72,7 @@ class StepTests(SynchronousTestCase):
         self.assertIn("R4 a leader has all", caught.exception.check)
 
     def test_a_late_victory(self) -> None:
-        """A candidate that was held while a later leader committed may win its term
-        when it goes on: what it lacks was committed after it (R4)."""
+        """A paused candidate may win an old term without the later commits (R4)."""
         self.cluster.kill("s1r0")
         candidate, other = self.cluster.replicas["s1r1"], self.raft("s1r2")
         self.cluster.run_until(
@@ -93,7 +92,7 @@ class StepTests(SynchronousTestCase):
         self.assertEqual(self.tally.reached["elections won"], won + 1)
 
     def test_commit_without_a_majority(self) -> None:
-        """An entry that is committed before a majority has synced it is seen (S1)."""
+        """A commit before a majority has synced the entry is detected (S1)."""
         leader = self.raft("s1r0")
         leader.propose([leader.log.slice(1, 1, 0)[0].command])
         leader.commit_index = leader.log.last_index
@@ -101,8 +100,7 @@ class StepTests(SynchronousTestCase):
         self.assert_incorrect("S1")
 
     def test_cut_log(self) -> None:
-        """A log that ends before what its replica holds for committed is seen at that
-        step, whether or not an index has changed (R8)."""
+        """A log that ends before its commit index is detected at once (R8)."""
         raft = self.raft("s1r1")
         self.check_step("s1r1")
         raft.log.truncate_after(raft.commit_index - 1)
@@ -112,7 +110,7 @@ class StepTests(SynchronousTestCase):
         self.assertEqual(caught.exception.check, "R8 applied <= commit <= last")
 
     def test_lower_indexes(self) -> None:
-        """A commit or applied index that falls while its process lives is seen (R8)."""
+        """A commit index or applied index that decreases is detected (R8)."""
         raft = self.raft("s1r1")
         self.check_step("s1r1")
         for both in (False, True):
@@ -126,7 +124,7 @@ class StepTests(SynchronousTestCase):
             )
 
     def test_indexes_of_a_file(self) -> None:
-        """A file that holds for committed what it does not have is seen (R8)."""
+        """A file whose commit index is beyond its log is detected (R8)."""
         disk = self.cluster.world.hosts["it1"].disk
         (file,) = disk.files.values()
         cursor = self.cluster.cursor("it1")
@@ -140,7 +138,7 @@ class StepTests(SynchronousTestCase):
         )
 
     def test_another_entry(self) -> None:
-        """A committed entry that is another one elsewhere is seen (S3)."""
+        """Different entries committed at one index are detected (S3)."""
         truth = Truth(self.cluster.topology.group("s1"), self.tally)
         self.assertTrue(truth.commit("s1r0", 1, 1, b"[1]"))
         self.assertFalse(truth.commit("s1r1", 1, 1, b"[1]"))
@@ -150,27 +148,26 @@ class StepTests(SynchronousTestCase):
         self.assertIn("S3", caught.exception.check)
 
     def test_other_tables(self) -> None:
-        """Tables that differ at one index are seen by their digests (S4)."""
+        """Tables that differ at one index are detected by their digests (S4)."""
         self.cluster.cursor("it1").execute("UPDATE digest SET digest = '0'")
 
         self.assert_incorrect("S4")
 
     def test_lower_term(self) -> None:
-        """A file whose term falls is seen (R7)."""
+        """A stored term that decreases is detected (R7)."""
         self.save("it1", HardState(0))
 
         self.assert_incorrect("R7")
 
     def test_second_vote(self) -> None:
-        """A file with another vote in one term is seen (R7)."""
+        """A second stored vote in one term is detected (R7)."""
         term = journal.state(self.cluster.cursor("it1")).hard_state.term
         self.save("it1", HardState(term, "it2"))
 
         self.assert_incorrect("R7")
 
     def test_new_file(self) -> None:
-        """A follower's new file is held to what it has acknowledged, and to its votes,
-        once it was let in."""
+        """Once a new file is admitted, it must keep what it acknowledges."""
         self.cluster.kill("it1")
         self.cluster.world.hosts["it1"].disk.wipe()
         self.cluster.start("it1")
@@ -187,8 +184,7 @@ class StepTests(SynchronousTestCase):
         self.assert_incorrect("R3")
 
     def test_damaged_file(self) -> None:
-        """A file that was put in place of another's is held to what that had where it
-        has all of it still, and else to nothing."""
+        """A restored copy counts as a replaced file only if it lacks later writes."""
         disk = self.cluster.world.hosts["it1"].disk
         files = self.checks._files["it"]
         self.cluster.kill("it1")
@@ -209,15 +205,14 @@ class StepTests(SynchronousTestCase):
         self.assertTrue(files.was_replaced("it1"))
 
     def test_hole_in_a_log(self) -> None:
-        """A log that lacks an entry between others is seen (R3), unless its file was
-        damaged: then its replica has yet to find that."""
+        """A gap in a log is detected (R3), unless the disk was damaged on purpose."""
         disk = self.cluster.world.hosts["it1"].disk
         cursor = self.cluster.cursor("it1")
         cursor.execute("DELETE FROM log WHERE idx = 2")
         self.assertGreater(journal.last(cursor)[0], 2)
         state = journal.state(cursor)
 
-        # As on a disk that was replaced, whose log is looked at from its begin.
+        # A new generation makes the checker read the log from its start.
         with self.assertRaises(Incorrect) as caught:
             self.write("it1", state.hard_state, 1)
         self.assertIn("R3", caught.exception.check)
@@ -226,7 +221,7 @@ class StepTests(SynchronousTestCase):
         self.write("it1", state.hard_state, 2)
 
     def test_vote_of_a_new_file(self) -> None:
-        """A vote that a new file gives before it is let in is seen (R7)."""
+        """A vote from a new file that is not admitted yet is detected (R7)."""
         self.cluster.kill("it1")
         disk = self.cluster.world.hosts["it1"].disk
         disk.wipe()
@@ -244,7 +239,7 @@ class StepTests(SynchronousTestCase):
         )
 
     def test_two_votes_of_two_files(self) -> None:
-        """A second vote in a term is seen, whatever files it and the first were on."""
+        """A second vote in one term is detected even across two files."""
         group = self.cluster.topology.group("it")
         votes = Votes(group, self.checks._files["it"], self.tally)
         granted = encode_message(RequestVoteReply(99, granted=True))
@@ -259,7 +254,7 @@ class StepTests(SynchronousTestCase):
         )
 
     def test_vote_that_is_not_kept(self) -> None:
-        """A vote that is said and on no disk is seen (R7)."""
+        """A vote that is sent before it is on disk is detected (R7)."""
         group = self.cluster.topology.group("it")
         votes = Votes(group, self.checks._files["it"], self.tally)
 
@@ -273,8 +268,7 @@ class StepTests(SynchronousTestCase):
         self.checks.stepped(self.cluster.replicas[name])
 
     def write(self, name: str, new: HardState, generation: int) -> None:
-        """Have a term and vote on a disk for good, as on the one that it was or will
-        be after so many were replaced."""
+        """Sync a term and vote, and report the write as from disk ``generation``."""
         self.save(name, new)
         (file,) = self.cluster.world.hosts[name].disk.files.values()
         file.synced()

@@ -1,4 +1,4 @@
-"""Tables that are not what their logs say."""
+"""The checks that compare tables with the reference models."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from cartnet.verification.workload.findings import Incorrect, Tally
 
 
 class Replayed:
-    """A machine's tables, and a book that has seen the same log."""
+    """A state machine's tables and a reference model, fed with the same log."""
 
     def __init__(self, machine: Machine, book: Any) -> None:
         connection = sqlite3.connect(":memory:", isolation_level=None)
@@ -43,7 +43,7 @@ class Replayed:
 
 
 class TablesTests(SynchronousTestCase, abc.ABC):
-    """A log, and what is broken then."""
+    """Base class: applies a log, then corrupts the tables."""
 
     replayed: Replayed
 
@@ -54,19 +54,19 @@ class TablesTests(SynchronousTestCase, abc.ABC):
 
     @abc.abstractmethod
     def check(self) -> None:
-        """Compare the tables with the book.
+        """Compare the tables with the reference model.
 
         :raises Incorrect: they differ.
         """
 
     def assert_incorrect(self, sql: str, check: str) -> None:
-        """An update of the tables is seen by a check."""
+        """Assert that ``check`` passes before ``sql`` is run, and fails after it."""
         self.check()
         self.replayed.cursor.execute(sql)
         self.assertRaisesRegex(Incorrect, check, self.check)
 
     def assert_each_incorrect(self, updates: Iterable[str], check: str) -> None:
-        """So is each of several, of tables that are right before."""
+        """Run :meth:`assert_incorrect` for each update, on fresh tables."""
         for sql in updates:
             with self.subTest(sql):
                 self.setUp()
@@ -74,7 +74,7 @@ class TablesTests(SynchronousTestCase, abc.ABC):
 
 
 class DirectoryTests(TablesTests):
-    """Ann was given a home, and asked for another."""
+    """Ann's username was assigned to s1, and then requested for s2."""
 
     def setUp(self) -> None:
         replayed = self.found(machine_for("balancer"), DirectoryBook())
@@ -87,12 +87,12 @@ class DirectoryTests(TablesTests):
         tables.check_entry(book, cursor, 3, Tally())
 
     def test_home(self) -> None:
-        """A home that is not that of the first claim is seen (D3)."""
+        """A shard other than the first one assigned is detected (D3)."""
         self.assert_incorrect("UPDATE homes SET shard = 's2'", "S9 D3 homes")
 
 
 class InventoryTests(TablesTests):
-    """Two of one item were sold, and ten of another were put in."""
+    """Two units of A were sold, and ten units of B were added."""
 
     def setUp(self) -> None:
         replayed = self.found(machine_for("inventory"), InventoryBook())
@@ -110,31 +110,31 @@ class InventoryTests(TablesTests):
         tables.check_takings(book, cursor, Tally())
 
     def test_stock(self) -> None:
-        """Another stock is seen, though it adds up with the operator's changes (I1)."""
+        """Wrong stock is detected even if the operator's changes match it (I1)."""
         sql = "UPDATE items SET stock = 1, operator_changes = 1 + 2 - initial_stock"
         self.assert_incorrect(f"{sql} WHERE item = 'A'", "S7 I1 the inventory")
 
     def test_changes(self) -> None:
-        """The right stock is not enough: it must be accounted for (I2)."""
+        """Stock that the recorded changes do not account for is detected (I2)."""
         sql = "UPDATE items SET operator_changes = 9 WHERE item = 'B'"
         self.assert_incorrect(sql, "S7 I2 I6 initial")
 
     def test_takings(self) -> None:
-        """A taking that is not kept is seen (I2)."""
+        """A missing allocation record is detected (I2)."""
         self.assert_incorrect("DELETE FROM taking_lines", "S7 I2 takings")
 
     def test_operator(self) -> None:
-        """The operator's password is the first one (S1)."""
+        """An operator password other than the first one set is detected (S1)."""
         sql = "UPDATE accounts SET password_hash = 'other'"
         self.assert_incorrect(sql, "S1 D1 accounts")
 
     def test_time(self) -> None:
-        """Log time that was set back is seen (S6)."""
+        """Log time that went backwards is detected (S6)."""
         self.assert_incorrect("UPDATE machine SET log_time = 2", "S6 log time")
 
 
 class ShardTests(TablesTests):
-    """Ann has ordered two items, and waits for them."""
+    """Ann has a pending order for two items."""
 
     def setUp(self) -> None:
         replayed = self.found(machine_for("shard"), ShardBook())
@@ -152,7 +152,7 @@ class ShardTests(TablesTests):
         tables.check_orders(book, cursor, Tally())
 
     def test_account(self) -> None:
-        """Another password or key of an account is seen, and one too many (D1)."""
+        """A wrong password, a wrong key and an extra account are detected (D1)."""
         updates = (
             "UPDATE accounts SET password_hash = 'other'",
             "UPDATE accounts SET creation_key = NULL",
@@ -161,8 +161,7 @@ class ShardTests(TablesTests):
         self.assert_each_incorrect(updates, "S1 D1 accounts")
 
     def test_cart(self) -> None:
-        """Another version, another order of lines and a cart that does not wait for its
-        order are seen, and so are lines without a cart (K1 K2 K5)."""
+        """A cart with a wrong version, state or lines is detected (K1 K2 K5)."""
         updates = (
             "UPDATE carts SET version = 1",
             "UPDATE carts SET pending = NULL",
@@ -173,8 +172,7 @@ class ShardTests(TablesTests):
         self.assert_each_incorrect(updates, "K1 K2 K5")
 
     def test_order(self) -> None:
-        """An order of another user, key or total is seen, and other lines of it, before
-        and after they have prices (O1 O2 O5)."""
+        """An order with wrong fields or lines is detected (O1 O2 O5)."""
         changes = [
             "UPDATE orders SET username = 'bob'",
             "UPDATE orders SET key = 'other'",
@@ -193,13 +191,13 @@ class ShardTests(TablesTests):
                     self.assert_incorrect(sql, "O1 O2 O5")
 
     def test_total(self) -> None:
-        """A total that is not that of its lines is seen, though the log has it (O2)."""
+        """A total that is not the sum of the order's lines is detected (O2)."""
         self.place(1001)
 
         self.assertRaisesRegex(Incorrect, "O2 a total", self.check)
 
     def place(self, total: int) -> None:
-        """As the log says: two of each, which makes 1000."""
+        """Place the order with ``total``. Its lines add up to 1000."""
         lines = [
             {"item": item, "name": item, "quantity": 2, "price": price}
             for item, price in (("A", 200), ("B", 300))

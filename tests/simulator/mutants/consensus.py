@@ -1,4 +1,4 @@
-"""Mutants of the replicated log. Sections are the Raft dissertation's."""
+"""Mutants of Raft. Section numbers refer to the Raft thesis."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def _(replace: Replace) -> None:
         self.raft.commit_through(index)
 
     replace(Leader, "_commit", commit)
-    # With its own first entry in one batch, what came before never counts alone.
+    # Send entries singly, or the new term's first entry would arrive with the old ones.
     replace(leader, "APPEND_ENTRIES_MAX", 1)
 
 

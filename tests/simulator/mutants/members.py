@@ -1,4 +1,4 @@
-"""Mutants of the changes of members. Sections are the Raft dissertation's."""
+"""Mutants of membership changes. Section numbers refer to the Raft thesis."""
 
 from __future__ import annotations
 

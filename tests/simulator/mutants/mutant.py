@@ -1,4 +1,4 @@
-"""One thing broken on purpose, for as long as a context lasts."""
+"""Defines mutants, and applies one for the duration of a context."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from dataclasses import dataclass
 from typing import Any
 
 Replace = Callable[[Any, str, Any], Any]
-"""Puts a replacement in place of an owner's attribute; gives what was there."""
+"""Replaces an attribute of a class or module, and returns the original."""
 
 
 @dataclass(frozen=True)
 class Mutant:
-    """One of them.
+    """One deliberate bug.
 
     :ivar name: ``M`` and a number.
-    :ivar broken: what is broken, as what the product then does.
-    :ivar put: puts the replacements in place.
+    :ivar description: the wrong behaviour that the mutant causes.
+    :ivar install: makes the replacements.
     """
 
     name: str
@@ -26,7 +26,7 @@ class Mutant:
 
     @contextmanager
     def alive(self) -> Iterator[None]:
-        """The product is broken until the context ends; one at a time."""
+        """Apply the mutant until the context exits. Apply only one at a time."""
         with ExitStack() as restored:
 
             def replace(owner: Any, attribute: str, replacement: Any) -> Any:
@@ -40,11 +40,11 @@ class Mutant:
 
 
 MUTANTS: dict[str, Mutant] = {}
-"""All that were defined, by name."""
+"""All defined mutants, by name."""
 
 
 def mutant(name: str, broken: str) -> Callable[[Callable[[Replace], None]], None]:
-    """Define a mutant by the function that puts its replacements in place."""
+    """Return a decorator that registers a function as a mutant's installer."""
 
     def define(put: Callable[[Replace], None]) -> None:
         assert name not in MUTANTS, f"there are two {name}"

@@ -1,4 +1,4 @@
-"""Mutants of what becomes of orders: payments, returns, and the feed that tells it."""
+"""Mutants of payments, restocking and the order feed."""
 
 from __future__ import annotations
 

@@ -104,7 +104,7 @@ def _cut_at_message(
 
 
 def _give_up_calls(run: ScriptedRun) -> None:
-    """Let the customers' current calls time out, and have nobody repeat them."""
+    """Let the customers' current calls time out, without retries."""
     run.crowd.stop()
     for device in run.crowd.devices:
         device.patience = 0.0
@@ -112,7 +112,7 @@ def _give_up_calls(run: ScriptedRun) -> None:
 
 
 def _damage_follower(run: ScriptedRun, table: str, assignment: str) -> None:
-    """Restart a follower after changing all rows of one table behind its back."""
+    """Restart a follower after corrupting all rows of one table."""
     cluster, name = run.cluster, _follower(run)
     count = f"SELECT COUNT(*) FROM {table}"
     run.wait(
@@ -374,8 +374,10 @@ def fail_table_write(run: ScriptedRun) -> None:
 
 
 def lose_checkout_request(run: ScriptedRun) -> None:
-    """A checkout never reaches the inventory; the customer gives up, and the shard's
-    leader crashes."""
+    """A checkout never reaches the inventory, and then the shard's leader crashes.
+
+    The customer does not retry.
+    """
     run.open_shop()
     leader = _leader(run)
     _cut_at_message(run, leader, b'"take"', lost=(leader, INVENTORY))
@@ -384,8 +386,10 @@ def lose_checkout_request(run: ScriptedRun) -> None:
 
 
 def lose_checkout_decision(run: ScriptedRun) -> None:
-    """The inventory takes stock for an order, but its answer is lost; the customer
-    gives up, and the shard's leader crashes."""
+    """The inventory's reply to a checkout is lost, and the shard's leader crashes.
+
+    The stock has been allocated, and the customer does not retry.
+    """
     run.open_shop()
     leader = _leader(run)
     _cut_at_message(run, INVENTORY, b'"taken"', lost=(INVENTORY, leader))
@@ -394,7 +398,7 @@ def lose_checkout_decision(run: ScriptedRun) -> None:
 
 
 def crash_shard_before_reply(run: ScriptedRun) -> None:
-    """The whole shard crashes with a replicated write that nobody was told of."""
+    """The whole shard crashes after replicating a write, but before replying."""
     run.open_shop()
     _cut_until_append(run, both_ways=False)
     run.cluster.run_for(0.05)
@@ -428,8 +432,7 @@ def leave_order_unpaid(run: ScriptedRun) -> None:
 
 
 def repeat_reports_to_inventory(run: ScriptedRun) -> None:
-    """The shard crashes after reporting an order's event, and again after returning
-    its stock. It has heard no answer, so it repeats both requests."""
+    """The shard repeats an event report and a restock, because the replies are lost."""
     leave_order_unpaid(run)
     for call in (b'"place_events"', b'"take_back"'):
         leader = _leader(run)
@@ -441,8 +444,7 @@ def repeat_reports_to_inventory(run: ScriptedRun) -> None:
 
 
 def shop_during_checkout(run: ScriptedRun) -> None:
-    """A customer adds to a cart whose checkout is undecided, orders again, and lists
-    both orders."""
+    """A customer changes a cart during its checkout, orders again, and lists both."""
     run.open_idle_shop()
     run.call("add_to_cart", item="A", quantity=1)
     run.cluster.world.hosts[INVENTORY].disk.stall(0.5)
@@ -503,7 +505,7 @@ def change_members_too_early(run: ScriptedRun) -> None:
     run.wait("an election is won", lambda: _raft(run, successor).leads)
     name = _add_replica(run, successor)
     added = run.cluster.topology.member(name)
-    run.cluster.run_for(0.3)  # A leader removes nobody until it has heard the others.
+    run.cluster.run_for(0.3)  # A leader removes nobody until its peers have replied.
     leader = _ready_leader(run)
     _ask(run, leader, "remove_replica", name=former)
     _ask(run, leader, "add_replica", name=added.name, address=added.address)

@@ -1,4 +1,4 @@
-"""Mutants of what stands around the machines: calls, coordinators, clients, feeds."""
+"""Mutants of request handlers, coordinators, clients and feeds."""
 
 from __future__ import annotations
 

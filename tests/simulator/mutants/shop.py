@@ -1,4 +1,4 @@
-"""Mutants of the state machines: every replica does the same wrong thing, or not."""
+"""Mutants of the state machines, both deterministic and nondeterministic."""
 
 from __future__ import annotations
 

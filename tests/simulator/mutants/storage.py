@@ -1,4 +1,4 @@
-"""Mutants of the disk."""
+"""Mutants of the storage layer."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.simulator.mutants.mutant import Replace, mutant
 
 
 class Unheeding:
-    """A connection, or its cursor, whose failed commits nobody hears of."""
+    """Wraps a connection or cursor, and swallows the errors of failed commits."""
 
     def __init__(self, behind: Any) -> None:
         self._behind = behind
@@ -111,7 +111,7 @@ def _(replace: Replace) -> None:
 @mutant("M63", "what is appended to the log is not synced")
 def _(replace: Replace) -> None:
     def write(self: Any, write: Any) -> Any:
-        # A Write would not let itself be made so.
+        # Write's constructor would reject this combination.
         msgspec.structs.force_setattr(write, "sync", write.sync and not write.entries)
         return former(self, write)
 
@@ -126,7 +126,7 @@ def _(replace: Replace) -> None:
         try:
             meta = owner.read(cursor)
         except sqlite3.OperationalError:
-            return former(cursor, new)  # The file is only being made.
+            return former(cursor, new)  # The file is still being created.
         if first.setdefault(meta["replica"], meta["file_id"]) != meta["file_id"]:
             blank = msgspec.structs.replace(new.hard_state, vote=None)
             new = changed(new, hard_state=blank)
@@ -157,7 +157,7 @@ def _(replace: Replace) -> None:
 @mutant("M89", "what is not in memory is taken for what never was")
 def _(replace: Replace) -> None:
     def read(self: Any, kind: type, key: Any) -> Any:
-        always = LAYOUTS[kind].always  # Without these no replica would start.
+        always = LAYOUTS[kind].always  # No replica could start without these rows.
         return former(self, kind, key) if always else None
 
     former = replace(Tables, "_read", read)

@@ -1,4 +1,4 @@
-"""Mutants of upgrades: in every run the cluster begins with another release."""
+"""Mutants of rolling upgrades. Each run starts with an older release."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def _(replace: Replace) -> None:
 
 
 class Outspoken(BeginCheckout, frozen=True, omit_defaults=False, tag="begin_checkout"):
-    """It names what has its default, too."""
+    """A command that also encodes the fields which have their default value."""
 
 
 @mutant("M85", "a command names new fields before its group knows them")

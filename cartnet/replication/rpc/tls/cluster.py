@@ -1,7 +1,7 @@
-"""TLS between the cluster's processes: a certificate says which replica each is.
+"""TLS between the cluster's processes, with one certificate per replica.
 
-A replica's port takes connections with and without it, told apart by their first byte,
-so that a cluster goes over from one to the other process by process.
+A replica's port accepts both TLS and plain connections, and tells them apart by the
+first byte. A cluster can therefore switch to TLS one process at a time.
 """
 
 from __future__ import annotations
@@ -53,13 +53,12 @@ if TYPE_CHECKING:
 
 
 class Credentials:
-    """What one name proves itself by; files that were renewed are read anew.
+    """The certificate, key and authorities of one name, reloaded when renewed.
 
-    :ivar required: whether other machines are spoken to by TLS alone.
-
-    :param name: of a replica, or of a process that has none.
+    :ivar required: whether connections with other machines must use TLS.
+    :param name: the name of a replica, or of a process that has no replicas.
     :raises OSError: a file cannot be read.
-    :raises ValueError: one is of no use, or others may read the key.
+    :raises ValueError: a file is invalid, or other users can read the key.
     """
 
     def __init__(self, tls: Tls, name: str) -> None:
@@ -90,10 +89,10 @@ class Credentials:
         }
 
     def _renew(self) -> None:
-        """Read files that are new, or go on with the old ones: the new may come yet.
+        """Reload the files if they have changed, keeping the old ones on an error.
 
-        Each day's look says what is wrong with them
-        (:mod:`cartnet.replication.rpc.tls.expiry`).
+        The renewal may be incomplete. A lasting error is reported by the daily check in
+        :mod:`cartnet.replication.rpc.tls.expiry`.
         """
         if (current := contents(self._paths)) != self._contents:
             self._contents = current
@@ -101,11 +100,11 @@ class Credentials:
                 self._load()
 
     def of_dialler(self, name: str) -> Any:
-        """What it takes to dial ``name``, which has to be in the certificate there."""
+        """Return the TLS options for connecting to the holder of ``name``."""
         return self._connection_creator(name)
 
     def of_port(self) -> Any:
-        """What it takes to be dialled: shoppers have no certificate to show."""
+        """Return the TLS options for the port. Client certificates are optional."""
         return self._connection_creator(None)
 
     def _connection_creator(self, dialled: str | None) -> _ConnectionCreator:
@@ -140,16 +139,17 @@ class _ConnectionCreator:
 
 
 def _refuse_open(key: Path) -> None:
-    """Refuse a key that others may read, but for a group that root has let."""
+    """Reject a key that other users can read. Root may grant its group access."""
     found = key.stat()
     if found.st_mode & (0o037 if found.st_uid == 0 else 0o077):
         raise ValueError(f"others may read {key}: chmod 600 {key}")
 
 
 class SecureNetwork:
-    """Dials the cluster's replicas by TLS.
+    """A network that connects to the cluster's replicas over TLS.
 
-    Where that is only offered, whoever does not take it is dialled without for a while.
+    If TLS is optional, a replica that does not support it gets plain connections for a
+    while.
     """
 
     def __init__(
@@ -184,7 +184,11 @@ class SecureNetwork:
 
 @implementer(IStreamClientEndpoint)
 class _Endpoint:
-    """:param refused: told where the other side takes no TLS; None: it has to."""
+    """A client endpoint that wraps its connections in TLS.
+
+    :param on_no_tls: called if the remote side does not complete the TLS handshake.
+        None means that TLS is required.
+    """
 
     def __init__(
         self,
@@ -241,7 +245,7 @@ class _Trial(WrappingFactory):
 
 @implementer(IHandshakeListener)
 class _Connection(ProtocolWrapper):
-    """Knows whether the other side has taken TLS."""
+    """Reports a failed TLS handshake, and triggers the fallback to plain TCP."""
 
     factory: Any
     _taken = False

@@ -1,4 +1,4 @@
-"""When a process's certificates expire, and daily warnings before they do."""
+"""Finds the expiry dates of a process's certificates, and warns daily before them."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ WARNING_DAYS: Final[dict[Kind, int]] = {
     "console": 14,
     "admin": 14,
 }
-"""How many days before its expiry a certificate is warned of."""
+"""How many days before its expiry each kind of certificate gets a warning."""
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,4 @@
-"""The TLS handshake: protocol negotiation, verification, and why one has failed."""
+"""The TLS handshake: protocol negotiation, verification and error messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who is at the other end of a connection, by its certificate."""
+"""Identifies the remote side of a connection by its TLS certificate."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ if TYPE_CHECKING:
     from OpenSSL.crypto import X509
 
 TLS_FIRST_BYTE: Final = 0x16
-"""What a connection with TLS begins with (RFC 8446, 5.1), and no line of ours."""
+"""The first byte of a TLS connection (RFC 8446, 5.1). No JSON line starts with it."""
 
 
 def names_in(transport: Any) -> frozenset[str] | None:
-    """Return whom the certificate there is for; None where there is no TLS."""
+    """Return the DNS names in the peer's certificate, or None without TLS."""
     certificate = getattr(transport, "getPeerCertificate", None)
     if certificate is None:
         return None
@@ -35,5 +35,9 @@ def dns_names(certificate: X509) -> frozenset[str]:
 
 
 def is_replicas(name: str) -> bool:
-    """Whether a name is a replica's; consoles and tools show any of their host's."""
+    """Return whether a name has the form of a replica's name.
+
+    A replica must present its own certificate. Consoles and tools may use any of their
+    host's.
+    """
     return re.fullmatch(r"(lb|it|s[0-9]+r)[0-9]+", name) is not None

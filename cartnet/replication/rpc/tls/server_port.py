@@ -29,9 +29,12 @@ if TYPE_CHECKING:
 
 
 class Renewing(WrappingFactory):
-    """Stands in for the reactor of an endpoint, which is made anew of new files.
+    """Listens with TLS, and reloads the certificate when its files change.
 
-    :param name: what the log calls the port.
+    It poses as the reactor of an ``ssl:`` endpoint, to capture the TLS options that
+    Twisted builds from the files.
+
+    :param name: the port's name in the log.
     """
 
     noisy = False
@@ -56,7 +59,7 @@ class Renewing(WrappingFactory):
         contextFactory: Any,  # noqa: N803 # Twisted's name
         **where: Any,
     ) -> Any:
-        """Go on with these options; the port is taken once."""
+        """Use these TLS options from now on. Only the first call binds the port."""
         # Twisted reads only the first certificate of certKey.
         certificates = read_certificates(self._files.certificate)
         certificates += read_certificates(self._files.chain)

@@ -1,4 +1,4 @@
-"""Certificates say which replica a process is, and nobody can read along."""
+"""TLS between replicas: certificates identify them, and traffic is encrypted."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from tests.replication.replica.listening import SECRETS, Host, identity, logger
 
 
 class Relay(Protocol):
-    """Passes all on that comes, and keeps it."""
+    """A TCP relay that records all the data that it forwards."""
 
     def __init__(self, port: int, seen: list[bytes]) -> None:
         self.seen = seen
@@ -65,10 +65,10 @@ class Relay(Protocol):
 
 
 def version_of(port: int, newest: int) -> str:
-    """Meet a port as a client that knows no newer version, and say which it takes."""
+    """Connect with TLS versions up to ``newest``, and return the negotiated one."""
     context = SSL.Context(SSL.TLS_CLIENT_METHOD)
     context.set_max_proto_version(newest)
-    context.set_cipher_list(b"DEFAULT:@SECLEVEL=0")  # It would not ask for old ones.
+    context.set_cipher_list(b"DEFAULT:@SECLEVEL=0")  # Allow old TLS versions.
     with socket.create_connection(("127.0.0.1", port)) as plain:
         connection = SSL.Connection(context, plain)
         connection.set_connect_state()
@@ -77,7 +77,7 @@ def version_of(port: int, newest: int) -> str:
 
 
 class ReplicaPortCase(TestCase):
-    """A replica's port behind a relay that listens."""
+    """Sets up a replica's port behind a relay that records the traffic."""
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
@@ -86,7 +86,7 @@ class ReplicaPortCase(TestCase):
         self.lines: list[Any] = []
 
     async def open(self, mode: str | None) -> None:
-        """Have s1r0 listen, which wants TLS or does not know it."""
+        """Open the port of s1r0 in a TLS mode, or without TLS if ``mode`` is None."""
         edge = None if mode is None else self.credentials("s1r0", mode)
         seams = replace(outside(reactor), edge=edge)
         listener = Listener(Host(), seams, logger(self.lines), 3.0)
@@ -157,7 +157,7 @@ class TlsTests(ReplicaPortCase):
         certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 1)
 
     def test_renewed_file_by_file(self) -> None:
-        """While new files come, the old ones go on; then the new ones count."""
+        """The old files stay in use until the renewed ones are complete."""
         own = self.credentials("s1r0", "required")
         paths = [self.folder / each for each in ("s1r0.pem", "s1r0-key.pem")]
         for path in paths:
@@ -175,7 +175,7 @@ class TlsTests(ReplicaPortCase):
         self.assertNotEqual(own._own["certificate"], old)
 
     async def test_nothing_is_readable(self) -> None:
-        """Two replicas meet, and whoever listens in between learns no word of it."""
+        """The relay sees no plain text of the handshake."""
         await self.open("required")
         connection = await self.dial(self.credentials("s1r1", "required"))
 
@@ -185,7 +185,7 @@ class TlsTests(ReplicaPortCase):
         self.assertNotIn(b"s1r1", b"".join(self.seen))
 
     async def test_closed_while_much_is_unsent(self) -> None:
-        """The dialler hears of the end, though its writes were paused just then."""
+        """The dialer notices a close even while its writes are paused."""
         lost: Deferred[None] = Deferred()
 
         class Leaving(Protocol):
@@ -219,7 +219,7 @@ class TlsTests(ReplicaPortCase):
         self.assertIsNone(await lost.addTimeout(15, outside(reactor).clock))
 
     async def test_calls_in_another_name(self) -> None:
-        """Who sends requests as a replica has its certificate, too; a tool has any."""
+        """A client that names a replica needs its certificate. A tool may use any."""
         await self.open("required")
         await self.dial(self.credentials("s1r1", "required"))
         await self.again(replica="admin", purpose="client")
@@ -228,7 +228,7 @@ class TlsTests(ReplicaPortCase):
         self.assertIn("its certificate is for s1r1", why)
 
     async def test_old_versions(self) -> None:
-        """Neither a replica nor a console speaks TLS that can be broken."""
+        """Replicas and consoles reject TLS versions before 1.2."""
         await self.open("required")
         files = f"{self.folder}/s1r0-key.pem:certKey={self.folder}/s1r0.pem"
         text = f"ssl:0:interface=127.0.0.1:privateKey={files}"
@@ -241,10 +241,10 @@ class TlsTests(ReplicaPortCase):
             for old in (SSL.TLS1_VERSION, SSL.TLS1_1_VERSION):
                 with self.assertRaisesRegex(SSL.Error, "protocol version"):
                     await deferToThread(version_of, port, old)
-        self.flushWarnings()  # Twisted's own, of how it reads a console's key.
+        self.flushWarnings()  # Twisted warns about the way it loads the console's key.
 
     async def test_open_key(self) -> None:
-        """A key that others may read is none: its replica does not start."""
+        """A key that other users can read is rejected."""
         key = self.folder / "s1r0-key.pem"
         key.chmod(0o644)
         with self.assertRaisesRegex(ValueError, f"others may read {key}: chmod 600"):
@@ -254,15 +254,14 @@ class TlsTests(ReplicaPortCase):
         self.credentials("s1r0", "required")
 
     async def test_another_name(self) -> None:
-        """Whoever knows the secret, but shows another replica's certificate, stays
-        out; and so does who has none."""
+        """A peer with the secret but another replica's certificate is rejected."""
         await self.open("required")
         certificates.make(self.folder, "demo", ["s1r2"], 1)
         said = await self.refused(self.dial(self.credentials("s1r2", "required")))
         self.assertIn("its certificate is for s1r2", said)
 
     async def test_another_authority(self) -> None:
-        """A certificate that somebody has made for themselves opens nothing."""
+        """A certificate from an unknown authority is rejected."""
         await self.open("required")
         own = Path(self.mktemp())
         certificates.make(own, "demo", ["s1r1"], 1)
@@ -271,7 +270,7 @@ class TlsTests(ReplicaPortCase):
         self.assertNotIn(b"hello", b"".join(self.seen))
 
     async def test_expired(self) -> None:
-        """A certificate is of no use once its days are over."""
+        """An expired certificate is rejected."""
         await self.open("required")
         certificates.make(self.folder, "demo", ["old"], -1 / 48)
         for end in (".pem", "-key.pem"):
@@ -280,7 +279,7 @@ class TlsTests(ReplicaPortCase):
         self.assertRegex(said, "TLS: .*certificate expired")
 
     async def test_renewed(self) -> None:
-        """New files count from the next connection on."""
+        """Renewed files are used from the next connection on."""
         await self.open("required")
         credentials = self.credentials("s1r1", "required")
         for end in (".pem", "-key.pem"):
@@ -292,8 +291,7 @@ class TlsTests(ReplicaPortCase):
         self.assertNotEqual(credentials._own["certificate"].serial_number, before)
 
     async def test_offered(self) -> None:
-        """Process by process a cluster goes over to TLS: who offers it speaks without
-        to who does not know it, and the other way round."""
+        """In mode ``offered``, a process interoperates with one that has no TLS."""
         await self.open(None)
         await self.refused(self.dial(self.credentials("s1r1", "offered")))
         first = await self.again()

@@ -1,4 +1,4 @@
-"""The expiry of certificates is known, and is warned of in time."""
+"""Certificate expiry dates, and the warnings before them."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ class ExpiryTests(SynchronousTestCase):
         self.assertIn("s1r0 expired on", late)
 
     def test_authority(self) -> None:
-        """An authority is warned of three months before, though its leaves last."""
+        """The warning for an authority starts three months ahead."""
         self.root.issue("s1r0", days=730).install(self.folder, "s1r0")
         early, (first,) = self.warnings(309, 311)
 
@@ -94,7 +94,7 @@ class ExpiryTests(SynchronousTestCase):
         self.assertRegex(first, r"^the authority CN=root \(serial \w+\) expires on")
 
     def test_port(self) -> None:
-        """A port's certificate is warned of two weeks before, without cluster TLS."""
+        """The warning for a port starts two weeks ahead, even without cluster TLS."""
         self.root.issue("localhost", days=90).install(self.folder, "web")
         files = f"privateKey={self.folder}/web-key.pem:certKey={self.folder}/web.pem"
         self.plan = Plan(load(), (), console=f"ssl:8443:{files}")
